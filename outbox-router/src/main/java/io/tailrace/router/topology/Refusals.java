@@ -1,5 +1,9 @@
 package io.tailrace.router.topology;
 
+import java.util.Set;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.failure.FailureKind;
@@ -73,11 +77,9 @@ final class Refusals {
 
         /** A record was not taken. Called before its thread hears of it. */
         void failed(ProducerRecord<byte[], byte[]> record, Exception error) {
-            Optional<FailureKind> kind = Failures.kindOf(error);
-            if (kind.filter(FailureKind.ROW::equals).isPresent()) {
-                refused(this, Row.of(record.topic(), KafkaHeaders.from(record.headers())), error);
-            } else if (kind.filter(FailureKind.OPERATOR::equals).isPresent()) {
-                refusedAll(record.topic(), error);
+            FailureKind kind = Failures.kindOf(error).orElse(FailureKind.PASSING);
+            if (kind != FailureKind.PASSING) {
+                refused(this, Row.of(record.topic(), KafkaHeaders.from(record.headers())), kind, error);
             }
         }
     }
@@ -122,32 +124,39 @@ final class Refusals {
                 .map(Pause::words);
     }
 
-    private synchronized void refused(Sender sender, Row row, Exception error) {
+    private synchronized void refused(Sender sender, Row row, FailureKind kind, Exception error) {
         Row first = sender.first;
-        if (first == null) {
-            sender.first = row;
-            if (error instanceof InvalidTimestampException) {
-                // Of the router's clock and the topic's limits, and so of all rows alike.
-                pause(
-                        row.topic(),
-                        1,
-                        "Kafka refuses the time of its records, compare the clocks: " + error.getMessage());
-                return;
+        if (first != null) {
+            if (!sender.alone && first.topic().equals(row.topic()) && rows.remove(first) != null) {
+                // One of these, or each: the next answer is about one record.
+                nextAlone = true;
             }
+            return;
+        }
+        sender.first = row;
+        if (kind == FailureKind.OPERATOR) {
+            refusedTopics(row.topic(), error)
+                    .forEach(topic -> pause(topic, 1, "Kafka refuses its records: " + error.getMessage()));
+        } else if (error instanceof InvalidTimestampException) {
+            // Of the router's clock and the topic's limits, and so of all rows alike.
+            pause(row.topic(), 1, "Kafka refuses the time of its records, compare the clocks: " + error.getMessage());
+        } else {
             Reason reason = error instanceof RecordTooLargeException ? Reason.TOO_LARGE : Reason.REJECTED;
             rows.put(row, new Refusal(reason, "%s refused the record: %s".formatted(row.topic(), error.getMessage())));
             nextAlone = false;
             pause(row.topic(), ROWS_BEFORE_PAUSE, "Kafka refuses one record after another: " + error.getMessage());
             LOG.warn("Kafka refused a record: rowId={} topic={}: {}", row.id(), row.topic(), error.getMessage());
-        } else if (!sender.alone && first.topic().equals(row.topic())) {
-            // One of these, or each: the next answer is about one record.
-            rows.remove(first);
-            nextAlone = true;
         }
     }
 
-    private synchronized void refusedAll(String topic, Exception error) {
-        pause(topic, 1, "Kafka refuses its records: " + error.getMessage());
+    /** The topics that an error is about. A refused login, group or transactional id is about none. */
+    private static Set<String> refusedTopics(String ofRecord, Exception error) {
+        if (error instanceof TopicAuthorizationException named) {
+            return named.unauthorizedTopics().isEmpty() ? Set.of(ofRecord) : named.unauthorizedTopics();
+        }
+        return error instanceof AuthenticationException || error instanceof AuthorizationException
+                ? Set.of()
+                : Set.of(ofRecord);
     }
 
     private void pause(String topic, int from, String words) {

@@ -1,5 +1,10 @@
 package io.tailrace.router.topology;
 
+import java.util.List;
+import java.util.Set;
+import java.time.Duration;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.KafkaHeaders;
@@ -81,6 +86,35 @@ class RefusalsTest {
         }
         assertThat(refusals.of("orders")).isPresent();
         assertThat(refusals.of(outgoing("orders", "a", null))).isPresent();
+    }
+
+    /** The producer fails every unsent record of the transaction with the first error, whatever its topic. */
+    @Test
+    void oneFailedTransactionPausesOneTopicOnce() {
+        for (Exception error :
+                List.of(new TopicAuthorizationException(Set.of("orders")), new InvalidTimestampException("ahead"))) {
+            now.addAndGet(Duration.ofHours(1).toMillis());
+            Refusals.Sender sender = refusals.sender();
+            for (int i = 0; i < 20; i++) {
+                refuse(sender, "orders", "row" + i, error);
+                refuse(sender, "audit-feed", "row" + i, error);
+            }
+            assertThat(refusals.of("orders")).isPresent();
+            assertThat(refusals.of("audit-feed")).isEmpty();
+            assertThat(refusals.sender().alone()).isFalse();
+            now.addAndGet(1_500);
+            assertThat(refusals.of("orders")).isEmpty();
+        }
+    }
+
+    @Test
+    void onlyTheTopicThatKafkaNamesIsPaused() {
+        refuse(refusals.sender(), "orders", "a", new TopicAuthorizationException(Set.of("invoices")));
+        refuse(refusals.sender(), "orders", "a", new SaslAuthenticationException("wrong password"));
+        refuse(refusals.sender(), "orders", "a", new TransactionalIdAuthorizationException("no"));
+
+        assertThat(refusals.of("orders")).isEmpty();
+        assertThat(refusals.of("invoices")).isPresent();
     }
 
     @Test
