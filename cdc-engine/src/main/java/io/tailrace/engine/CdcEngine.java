@@ -128,7 +128,7 @@ public final class CdcEngine implements Part {
         this.source = new Source(connections, preflight);
         this.state = new EngineState(config.slot(), config.engine(), metrics, shortestSilence);
         this.candidate = new Lease.Candidate(connections, config.slot());
-        this.publication = new PublicationWatch(preflight);
+        this.publication = new PublicationWatch();
         this.watch = new SlotWatch(connections, source, config.slot(), clock, metrics::slot, publication::seen);
         this.rehearsal = new Rehearsal(config, source, preflight);
         this.supervisor = new Thread(this::supervise, "tailrace-engine-" + config.slot());
@@ -318,7 +318,7 @@ public final class CdcEngine implements Part {
         CompletableFuture<String> end = new CompletableFuture<>();
         var unusedRun = run.ended().thenAccept(cause -> end.complete(Causes.describe(cause)));
         var unusedLease = lease.lost().thenAccept(cause -> end.complete("the lease is lost: " + cause));
-        var unusedGap = publication.gap().thenAccept(gap -> end.complete(gap.text()));
+        var unusedChange = publication.changed().thenAccept(end::complete);
         Silence silence = new Silence(config.slot(), state.silence(), this::heartbeat, state);
         boolean arrived = false;
         while (!isClosing()) {

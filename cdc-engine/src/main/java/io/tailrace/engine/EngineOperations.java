@@ -64,7 +64,7 @@ public final class EngineOperations {
         Optional<Position> last = topics.containsKey(positions)
                 ? new PositionTopic(config.kafka(), positions, config.slot()).last()
                 : Optional.empty();
-        SourceFacts facts = source.facts().withSlot(before.slot());
+        SourceFacts facts = source.facts(last).withSlot(before.slot());
         List<String> refusals = new ArrayList<>(words(preflight.problems(facts)));
         if (facts.owner().isPresent()
                 && preflight.start(

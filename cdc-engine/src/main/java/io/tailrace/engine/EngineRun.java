@@ -20,6 +20,7 @@ import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.engine.source.Lease;
 import io.tailrace.engine.source.Position;
 import io.tailrace.engine.source.Preflight;
+import io.tailrace.engine.source.Preflight.Gap;
 import io.tailrace.engine.source.Preflight.Problem;
 import io.tailrace.engine.source.Preflight.Start;
 import io.tailrace.engine.source.Source;
@@ -138,21 +139,15 @@ final class EngineRun {
         producer = raw;
         raw.begin();
         steps.done(Step.FENCE);
-        Optional<Position> last = positions.last();
+        Optional<Position> last = positions.lastWritten().map(PositionTopic.Written::dated);
         steps.done(Step.POSITION);
         // Read again: until the producer was fenced and the slot freed, a former holder could move both.
-        SourceFacts facts = source.facts();
-        Start start = preflight.start(
-                facts,
-                last,
-                topicIds.getOrDefault(topics.rawEvents(), ""),
-                topicIds.getOrDefault(topics.rawCommands(), ""));
-        Position from = decide(start, preflight.problems(facts), last, raw);
+        SourceFacts facts = source.facts(last);
+        Position from = decide(facts, last, topicIds, raw);
         source.markStarted();
+        source.storeRecordLimit(RawProducer.largestRecord(config.kafka(), maxMessageBytes));
         steps.done(Step.JUDGE);
-        publication.begins(
-                last.map(position -> position.ties().publicationVersion()).orElse(""),
-                from.ties().publicationVersion());
+        publication.begins(from.ties().publicationVersion());
         stream(raw, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
         // An idle log would show only at the next beat that it flows.
         source.heartbeat();
@@ -219,22 +214,36 @@ final class EngineRun {
     private List<Problem> withoutPosition(SourceFacts facts) {
         boolean started = facts.owner().map(Owner::started).orElse(false);
         return preflight.problems(facts).stream()
-                .filter(problem -> !started || !problem.leavesGap())
+                .filter(problem -> !started || problem.gap() == Gap.NONE)
                 .toList();
     }
 
-    private Position decide(Start start, List<Problem> ground, Optional<Position> last, RawProducer raw) {
-        List<Problem> problems = new ArrayList<>(ground);
+    private Position decide(SourceFacts facts, Optional<Position> last, Map<String, String> topicIds, RawProducer raw)
+            throws SQLException {
+        String events = topicIds.getOrDefault(config.topicNames().rawEvents(), "");
+        String commands = topicIds.getOrDefault(config.topicNames().rawCommands(), "");
+        Start start = preflight.start(facts, last, events, commands);
+        List<Problem> problems = new ArrayList<>(preflight.problems(facts));
         if (start instanceof Start.Refused refused) {
             problems.addAll(refused.problems());
         }
-        @Nullable Problem seen = publication.gap().getNow(null);
-        if (seen != null && problems.stream().noneMatch(Problem::leavesGap)) {
-            problems.add(seen);
+        // Gaps are stored: a log that has grown and a publication that is complete again look healthy.
+        Optional<String> logGap = first(problems, Gap.LOG);
+        if (logGap.isPresent()) {
+            source.storeRefusal(logGap.get());
         }
-        last.ifPresent(position -> remember(problems, position, raw));
+        // The publication of a wrong server says nothing about the position.
+        last.filter(position -> position.ties().refusal().isEmpty())
+                .filter(position -> preflight
+                        .despitePublication(facts, position, events, commands)
+                        .isPresent())
+                .flatMap(position -> first(problems, Gap.PUBLICATION)
+                        .map(position.ties()::refused)
+                        .map(position::tiedTo))
+                .ifPresent(raw::commit);
         judge(problems);
         if (start instanceof Start.Resume resume) {
+            retie(last.orElseThrow(), resume.from(), raw);
             return resume.from();
         }
         if (start instanceof Start.Seed seed) {
@@ -245,16 +254,26 @@ final class EngineRun {
         throw new IllegalStateException("refused without a problem");
     }
 
-    /**
-     * Writes a gap down with the position. A publication that is whole again, or a log that has grown beyond the position, look healthy,
-     * and the rows are missing all the same.
-     */
-    private void remember(List<Problem> problems, Position position, RawProducer raw) {
-        Optional<Problem> gap = problems.stream().filter(Problem::leavesGap).findFirst();
-        if (gap.isPresent() && position.ties().refusal().isEmpty()) {
-            raw.commit(position.tiedTo(position.ties().refused(gap.get().text())));
+    private static Optional<String> first(List<Problem> problems, Gap gap) {
+        return problems.stream()
+                .filter(problem -> problem.gap() == gap)
+                .map(Problem::text)
+                .findFirst();
+    }
+
+    /** Commits a new version of the publication at once: the next change is compared with it. */
+    private void retie(Position last, Position from, RawProducer raw) {
+        String before = last.ties().publicationVersion();
+        if (before.equals(from.ties().publicationVersion())) {
+            return;
         }
-        publication.noted();
+        raw.commit(from);
+        if (!before.isEmpty()) {
+            LOG.warn(
+                    "Publication {} has a new owner or an altered table; the engine continues. If the table left the publication"
+                            + " in an earlier transaction, rows were skipped: tailrace engine recover --from-table --dry-run counts them",
+                    config.publication());
+        }
     }
 
     private void stream(RawProducer raw, Position from, Duration walSenderTimeout) {

@@ -241,6 +241,9 @@ class MessageModeTest {
         }
         try (EngineFixture fixture = messageMode(stack);
                 Connection connection = stack.connect()) {
+            // As before the first start of an engine.
+            fixture.awaitState(Health.State.READY);
+            stack.execute("UPDATE tailrace.source SET max_record_bytes = NULL");
             UUID large = NAMELESS.outbox()
                     .publish(
                             connection,

@@ -223,8 +223,8 @@ class RecoveryTest {
         try (Connection late = stack.connect()) {
             late.setAutoCommit(false);
             try (EngineFixture fixture = new EngineFixture(stack).started()) {
-                stack.execute(
-                        "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.forgotten', now() - interval '30 days')");
+                stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.forgotten')");
+                stack.execute("UPDATE tailrace.outbox SET inserted_at = now() - interval '30 days'");
                 stack.reader().awaitCount(1, EngineFixture.PATIENCE, rawEvents);
                 try (Statement statement = late.createStatement()) {
                     statement.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.late')");

@@ -269,7 +269,7 @@ class RefusalTest {
      * The server notices a moment later that lease and stream are over; until then the slot cannot be moved, and the next engine would be
      * a standby that waits, and refuse nothing.
      */
-    private static void awaitNobody(Stack stack) {
+    static void awaitNobody(Stack stack) {
         await().atMost(EngineFixture.PATIENCE)
                 .until(() -> EngineFixture.query(
                                 stack,

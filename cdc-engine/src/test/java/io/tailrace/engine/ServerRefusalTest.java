@@ -7,6 +7,8 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.source.Lsn;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -90,6 +92,9 @@ class ServerRefusalTest {
             execute(stack.postgres().jdbcUrl(), EngineFixture.dropSlot(slot), "DROP DATABASE shop");
         }
         try (EmbeddedPostgres server = server(data, "logical")) {
+            assertThat(new EngineOperations(config(stack, server)).refusals())
+                    .as("the refusals of its copies do not hold for the right server")
+                    .isEmpty();
             exceed(server);
             RefusalTest.assertRefused(
                     stack,
@@ -104,6 +109,33 @@ class ServerRefusalTest {
         try (EmbeddedPostgres server = server(data, "replica")) {
             RefusalTest.assertRefused(
                     stack, config(stack, server), "wal_level is replica. Set wal_level = logical in postgresql.conf");
+        }
+    }
+
+    /** The promoted server has the row of the position's transaction, and not its commit. */
+    @Test
+    void aPromotedServerThatNeverCommittedThePublishedTransaction(Stack stack) throws Exception {
+        Path data = directory.resolve("data");
+        try (EmbeddedPostgres server = server(data, "logical")) {
+            server.createDatabase(DATABASE);
+            migrate(server.jdbcUrl(DATABASE), stack);
+            capture(stack, server, 1, 1);
+            try (Connection open = DriverManager.getConnection(server.jdbcUrl(DATABASE))) {
+                open.setAutoCommit(false);
+                long lsn = Lsn.parse(EngineFixture.query(open, "SELECT pg_current_wal_insert_lsn()"));
+                long xid = Long.parseLong(EngineFixture.query(
+                        open, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b') RETURNING xmin"));
+                GapTest.rewritePosition(config(stack, server), last -> last.atRow(last.commitLsn(), xid, lsn, 0));
+            }
+        }
+        Files.createFile(data.resolve("standby.signal"));
+        try (EmbeddedPostgres server = server(data, "logical")) {
+            execute(server.jdbcUrl(), "SELECT pg_promote()");
+            TailraceConfig config = config(stack, server);
+            RefusalTest.assertRefused(stack, config, "has not committed transaction", "recover --from-table");
+            assertThat(GapTest.recover(config, Order.Way.FROM_TABLE).publishedEvents())
+                    .isZero();
+            assertThat(new EngineOperations(config).refusals()).isEmpty();
         }
     }
 

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
             "  tailrace engine recover --accept-gap --note 'test data, INC-4711'",
             "",
             "--from-table makes a new slot, reads the raw topics to their end, compares them by id with the tables as they were when the",
-            "slot began, and publishes what lacks: events by occurred_at and id, then pending commands by created_at and id. What",
+            "slot began, and publishes what lacks: events in insert order, then pending commands by created_at and id. What",
             "commits later comes out of the slot. Both ways leave a line in the operations topic."
         })
 final class EngineRecoverVerb implements Callable<Integer> {
@@ -73,7 +73,7 @@ final class EngineRecoverVerb implements Callable<Integer> {
     @Option(
             names = "--since",
             paramLabel = "<instant>",
-            description = "Leave out events written before, as 2030-01-01T09:00:00+01:00"
+            description = "Leave out events inserted before, as 2030-01-01T09:00:00+01:00"
                     + " (default: as far back as the raw topic remembers).")
     private @Nullable OffsetDateTime since;
 

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class RetentionTest {
 
+    private static final String AS_BEFORE_THE_UPGRADE = "UPDATE tailrace.outbox SET inserted_at = NULL";
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Waiting WAITING = Waiting.unless(new CountDownLatch(1));
@@ -79,6 +80,7 @@ class RetentionTest {
         // More than one statement takes.
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
+        stack.execute(AS_BEFORE_THE_UPGRADE);
         long before = tables.rows().size();
         TailraceConfig week = tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ofDays(30), NEVER));
         try (Upkeep upkeep = clearing(week)) {
@@ -106,6 +108,7 @@ class RetentionTest {
     void aThousandGoAtATimeWithABreathAfterEachAndAStopLeavesTheRest() throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
+        stack.execute(AS_BEFORE_THE_UPGRADE);
         DoneRows events = DoneRows.ofEvents(TableNames.DEFAULT);
         Duration week = Duration.ofDays(7);
         List<Integer> left = new ArrayList<>();
@@ -128,6 +131,7 @@ class RetentionTest {
     void whatTakesTooLongAtOnceIsDeletedInSmallerSteps() throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.slow', now() - interval '8 days' FROM generate_series(1, 100)");
+        stack.execute(AS_BEFORE_THE_UPGRADE);
         mostAtOnce(30);
         DoneRows events = DoneRows.ofEvents(TableNames.DEFAULT);
         try (Connection upkeep = stack.connect()) {
@@ -172,7 +176,8 @@ class RetentionTest {
     @Test
     void aPartitionWithoutPrivilegesKeepsNoOtherFromBeingCleaned() throws Exception {
         stack.execute("CREATE SCHEMA parted");
-        stack.execute("CREATE TABLE parted.outbox (id uuid, occurred_at timestamptz) PARTITION BY LIST (id)");
+        stack.execute(
+                "CREATE TABLE parted.outbox (id uuid, occurred_at timestamptz, inserted_at timestamptz) PARTITION BY LIST (id)");
         for (int n = 1; n <= 2; n++) {
             stack.execute(
                     "CREATE TABLE parted.part_%s PARTITION OF parted.outbox FOR VALUES IN ('%s')".formatted(n, id(n)));
@@ -253,6 +258,7 @@ class RetentionTest {
             late.createStatement()
                     .execute("INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('" + id(1)
                             + "', 'a.late', now() - interval '9 days')");
+            late.createStatement().execute(AS_BEFORE_THE_UPGRADE);
             tables.event(2, "9 days");
             assertThat(engine.all(upkeep, Duration.ofMillis(1), WAITING))
                     .as("it has read nothing")

@@ -66,6 +66,7 @@ final class Tables {
     void event(int n, String age) throws SQLException {
         stack.execute("INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('" + id(n)
                 + "', 'a.thing', now() - interval '" + age + "')");
+        stack.execute("UPDATE tailrace.outbox SET inserted_at = occurred_at WHERE id = '" + id(n) + "'");
     }
 
     /** @param doneAge null when it is not */

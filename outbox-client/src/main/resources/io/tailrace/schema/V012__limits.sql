@@ -24,6 +24,28 @@ BEGIN
 END
 $sql$;
 
+-- Clean-up and recovery go by inserted_at, because applications may set occurred_at. Existing rows keep NULL, so the table is not
+-- rewritten. A default that is not volatile lets COPY insert in batches.
+ALTER TABLE ${outbox} ADD COLUMN inserted_at timestamptz;
+ALTER TABLE ${outbox} ALTER COLUMN inserted_at SET DEFAULT statement_timestamp();
+
+-- Overwrites a value that the INSERT supplied, as INSERT … SELECT * does. A BEFORE trigger would end the batching of every COPY.
+CREATE FUNCTION ${schema}.reset_inserted_at() RETURNS trigger
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    UPDATE ${outbox} o SET inserted_at = statement_timestamp()
+        WHERE o.id = NEW.id AND o.tableoid = TG_RELID AND o.ctid = NEW.ctid;
+    RETURN NULL;
+END
+$sql$;
+REVOKE ALL ON FUNCTION ${schema}.reset_inserted_at() FROM PUBLIC;
+CREATE TRIGGER reset_inserted_at AFTER INSERT ON ${outbox} FOR EACH ROW
+    WHEN (NEW.inserted_at IS DISTINCT FROM statement_timestamp()) EXECUTE FUNCTION ${schema}.reset_inserted_at();
+
+-- Both are written by the engine. max_record_bytes: the largest record that the raw topics accept. refusal: why the log of this copy of
+-- the database does not continue the position in Kafka; a recovery clears it.
+ALTER TABLE ${schema}.source ADD COLUMN max_record_bytes integer, ADD COLUMN refusal text;
+
 -- Writes one event and returns its id, which is ce_id of every record of it. Takes what a row of the outbox takes, and refuses what
 -- that would refuse.
 --
@@ -35,7 +57,7 @@ $sql$;
 --
 -- A message too large for its topic would lose its payload, as there is no row that keeps it; so it is refused here. Most bytes of a
 -- message: the setting tailrace.max_message_bytes of the database, else 960 KiB, which is what topics of 1 MiB take in any case. A session or a
--- role may lower it for itself, and not raise it.
+-- role may lower it for itself, and not raise it. The record must also fit source.max_record_bytes.
 CREATE OR REPLACE FUNCTION ${schema}.emit(
         event_name text, ordering_key text DEFAULT NULL, payload json DEFAULT NULL, payload_binary bytea DEFAULT NULL,
         content_type text DEFAULT NULL, headers json DEFAULT NULL, event_version integer DEFAULT NULL,
@@ -87,6 +109,14 @@ BEGIN
             RAISE program_limit_exceeded USING
                 MESSAGE = format('emit: the message takes %s bytes, at most %s are allowed', bytes, most),
                 HINT = 'Run ALTER DATABASE … SET tailrace.max_message_bytes = … (topics.max-message-bytes less 64 KiB), or insert a row instead.';
+        END IF;
+        -- An upper bound of the engine's measure: the key twice, header names three times, and the engine's own headers.
+        bytes := bytes + coalesce(octet_length(ordering_key), 0) + 2 * coalesce(octet_length(headers::text), 0) + 3072;
+        SELECT s.max_record_bytes INTO most FROM ${schema}.source s;
+        IF bytes > most THEN
+            RAISE program_limit_exceeded USING
+                MESSAGE = format('emit: the record takes up to %s bytes, the raw topic accepts %s', bytes, most),
+                HINT = 'Raise topics.max-message-bytes and restart the engine, or insert a row instead.';
         END IF;
     END IF;
     -- An assignment, not PERFORM: it is evaluated without a query around it.

@@ -18,6 +18,12 @@ BEGIN
     END IF;
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
+    -- LIKE copies no triggers. Every partition gets those of the root.
+    DROP TRIGGER IF EXISTS reset_inserted_at ON ${outbox_first};
+    IF EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = ${outbox_text}::regclass AND attname = 'inserted_at') THEN
+        CREATE TRIGGER reset_inserted_at AFTER INSERT ON ${outbox} FOR EACH ROW
+            WHEN (NEW.inserted_at IS DISTINCT FROM statement_timestamp()) EXECUTE FUNCTION ${schema}.reset_inserted_at();
+    END IF;
     -- What the partition was not read for, the whole cannot claim.
     FOR unread IN SELECT conname, pg_catalog.pg_get_constraintdef(oid) AS definition FROM pg_catalog.pg_constraint
             WHERE conrelid = ${outbox_first_text}::regclass AND contype = 'c' AND NOT convalidated

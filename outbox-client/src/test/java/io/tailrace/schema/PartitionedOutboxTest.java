@@ -104,11 +104,17 @@ class PartitionedOutboxTest {
             assertThat(Database.rows(connection, "SELECT DISTINCT tableoid::regclass FROM tailrace.outbox"))
                     .containsExactly("tailrace.outbox_default");
             assertThat(Database.differences(stack)).isEmpty();
+            Jdbc.run(connection, "INSERT INTO tailrace.outbox (event_name, inserted_at) VALUES ('a.copied', NULL)");
+            assertThat(Database.rows(connection, "SELECT id FROM tailrace.outbox WHERE inserted_at IS NULL"))
+                    .isEmpty();
 
             // The migration that adds a limit reads no partition.
             Jdbc.run(connection, """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
+                    DROP FUNCTION tailrace.reset_inserted_at() CASCADE;
+                    ALTER TABLE tailrace.outbox DROP COLUMN inserted_at;
+                    ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
                     DELETE FROM tailrace.schema_version WHERE description = 'limits'""");
             assertThat(Database.migrate(stack).done()).containsExactly("applied V012 limits");
             assertThat(

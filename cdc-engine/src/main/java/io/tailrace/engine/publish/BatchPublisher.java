@@ -186,6 +186,9 @@ public final class BatchPublisher implements ChangeSink {
 
     private void commit() {
         Open done = open;
+        if (!done.commits.isEmpty()) {
+            cursor.committedAt(done.commits.get(done.commits.size() - 1).commitMicros() / 1_000);
+        }
         Position after = cursor.position();
         if (done.rows > 0 || !after.equals(done.from)) {
             write(done.rows, after);

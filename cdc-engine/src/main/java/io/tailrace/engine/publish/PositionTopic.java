@@ -43,7 +43,13 @@ public final class PositionTopic {
      *
      * @param timestampMs by the clock of the engine that wrote it
      */
-    public record Written(Position position, long timestampMs) {}
+    public record Written(Position position, long timestampMs) {
+
+        /** The position with a time. A first position and one of release 0.1.0 have none, and get that of their record. */
+        public Position dated() {
+            return position.readUpToMs() == 0 ? position.readUpTo(timestampMs) : position;
+        }
+    }
 
     /** As {@link #last()}, with its time. */
     public Optional<Written> lastWritten() {

@@ -46,7 +46,11 @@ public final class RawProducer implements AutoCloseable {
         Map<String, Object> settings = ClientSettings.producer(kafka);
         settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, transactionalId);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxMessageBytes);
-        settings.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024);
+        // The topic's limit applies to a whole batch.
+        int batchBytes = Integer.parseInt(settings.getOrDefault(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024)
+                .toString()
+                .strip());
+        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, largestRecord(kafka, maxMessageBytes)));
         settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
         // For full batches. Nothing waits for it: a commit sends all there is.
         settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);

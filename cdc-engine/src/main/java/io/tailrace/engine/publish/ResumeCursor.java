@@ -98,6 +98,11 @@ public final class ResumeCursor {
         }
     }
 
+    /** Notes the commit time of the transaction that was taken last. */
+    void committedAt(long commitMs) {
+        position = position.readUpTo(commitMs);
+    }
+
     private boolean isInKafka() {
         if (txId != position.txId()) {
             return false;

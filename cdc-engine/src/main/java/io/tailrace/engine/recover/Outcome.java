@@ -66,8 +66,15 @@ final class Outcome {
         return commands;
     }
 
+    private boolean keepsSlot() {
+        return order.way() == Order.Way.ACCEPT_GAP && standing.resumable().isPresent();
+    }
+
     /** Where an engine goes on. */
     Position position() {
+        if (keepsSlot()) {
+            return standing.resumable().orElseThrow();
+        }
         return Position.seed(standing.facts().systemId(), standing.facts().timeline(), slot(), gapTo)
                 .inEpoch(epochs.now())
                 .tiedTo(standing.ties());
@@ -130,7 +137,9 @@ final class Outcome {
                                 .formatted(both.commands().underWay()));
             }
         }
-        if (order.way() == Order.Way.ACCEPT_GAP) {
+        if (keepsSlot()) {
+            notes.add("the slot is kept: only rows that the publication skipped are left out");
+        } else if (order.way() == Order.Way.ACCEPT_GAP) {
             notes.add(
                     "acts on commands (cancel, reschedule, run now, requeue) committed between %s and %s were not heard by the router: the row holds the truth, but a command that was requeued or moved forward has to be told again"
                             .formatted(gapFrom(), Lsn.text(gapTo)));
@@ -145,7 +154,7 @@ final class Outcome {
 
     /** What was deleted from a table before it was read cannot be published, and cannot be counted. */
     private void gone(Report.Compared both, List<String> notes) {
-        Optional<Instant> captured = standing.last().map(last -> Instant.ofEpochMilli(last.timestampMs()));
+        Optional<Instant> captured = standing.readUpTo();
         Optional<Instant> oldest = both.events().oldest();
         if (captured.isPresent()
                 && oldest.filter(first -> first.isAfter(captured.get())).isPresent()) {

@@ -3,6 +3,7 @@ package io.tailrace.engine.recover;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.publish.PositionTopic;
 import io.tailrace.engine.publish.PositionTopic.Written;
 import io.tailrace.engine.publish.RawProducer;
@@ -47,7 +48,8 @@ import org.slf4j.LoggerFactory;
  *                                               position, or has none: refused   between is in the table and not in the topics
  * 6 rows are published, chunk by chunk          the same; some rows are there    finds them in the topics, publishes the rest
  * 7 the position is written where the slot      done: the engine starts          nothing lacks; a new slot all the same
- *   of step 5 begins
+ *   of step 5 begins, then the stored refusal
+ *   is cleared
  * </pre>
  *
  * <p>Nothing is doubled: the topics are read when nobody else can write to them any more, and what is written in step 6 is found there by
@@ -65,12 +67,12 @@ public final class Recovery {
     private static final Duration LEASE_PAUSE = Duration.ofMillis(200);
 
     /**
-     * How long before the last position a row may have been written, by another clock, whose transaction committed after it.
+     * How long before the last position a row may have been written whose transaction committed after it.
      */
     private static final Duration LONGEST_TRANSACTION = Duration.ofDays(1);
 
     private static final String STOOD_TOO_LONG =
-            "The last position was written at %s, and %s keeps records for %d days: of rows written shortly before, nobody can tell"
+            "The last position dates from %s, and %s keeps records for %d days: of rows written shortly before, nobody can tell"
                     + " whether they were published and forgotten, or never published. Say since when rows are to be published if the"
                     + " topic lacks them: --since INSTANT. The time of that position doubles none that was captured before; a day"
                     + " earlier also takes rows of a transaction that was open then";
@@ -167,6 +169,14 @@ public final class Recovery {
     }
 
     private Report fromTable(Order order, Standing standing, Lease lease, RawProducer producer) throws SQLException {
+        if (config.outbox().mode() == OutboxMode.MESSAGE
+                && standing.resumable().isPresent()
+                && !standing.refusals().isEmpty()) {
+            throw new StartRefused(
+                    "--from-table replaces the slot, which holds the only copy of unread events (outbox.mode: message)."
+                            + " Keep the slot: tailrace engine recover --accept-gap --note WHY. A publication skips no messages,"
+                            + " and the executor's upkeep sends skipped commands again");
+        }
         try (Comparison comparison = Comparison.open(connections, preflight)) {
             RawMemory memory = remembered(comparison);
             Epochs epochs = epochs(standing, memory);
@@ -208,14 +218,18 @@ public final class Recovery {
             memory.read();
             epochs = epochs(standing, memory);
         }
+        if (standing.resumable().isPresent()) {
+            return ended(new Outcome(order, standing, standing.facts().flushLsn(), epochs), producer);
+        }
         try (NewSlot slot = newSlot(lease)) {
             return ended(new Outcome(order, standing, slot.beginsAt(), epochs), producer);
         }
     }
 
-    private Report ended(Outcome outcome, RawProducer producer) {
+    private Report ended(Outcome outcome, RawProducer producer) throws SQLException {
         Position position = outcome.position();
         producer.commit(position, outcome.note(topics.operations(), clock.instant()));
+        source.clearRefusal();
         LOG.warn(
                 "Recovered by {}: slot={} gap={}..{} events={} commands={} position={}",
                 outcome.order().way().text(),
@@ -228,10 +242,11 @@ public final class Recovery {
         return outcome.report();
     }
 
-    /** From here on a start finds a slot that begins behind the position, or no position although there was one: it is refused. */
+    /** From here on a start is refused. The slot alone would not ensure it: on a restored database it may begin before the position. */
     private NewSlot newSlot(Lease lease) throws SQLException {
         source.markStarted();
         lease.confirm();
+        source.storeRefusal("A recovery was interrupted. Run it again: tailrace engine recover --from-table");
         return NewSlot.replace(connections, config.slot(), progress);
     }
 
@@ -247,15 +262,19 @@ public final class Recovery {
     private Standing standing(Map<String, String> topicIds) throws SQLException {
         Optional<Written> last =
                 topicIds.containsKey(topics.positions()) ? positions().lastWritten() : Optional.empty();
-        SourceFacts facts = source.facts();
+        Optional<Position> position = last.map(Written::dated);
+        SourceFacts facts = source.facts(position);
         String events = topicIds.getOrDefault(topics.rawEvents(), "");
         String commands = topicIds.getOrDefault(topics.rawCommands(), "");
         List<String> refusals = new ArrayList<>();
         preflight.problems(facts).forEach(problem -> refusals.add(problem.text()));
-        if (preflight.start(facts, last.map(Written::position), events, commands) instanceof Start.Refused refused) {
+        Optional<Position> resumable = refusals.isEmpty()
+                ? position.flatMap(known -> preflight.despitePublication(facts, known, events, commands))
+                : Optional.empty();
+        if (preflight.start(facts, position, events, commands) instanceof Start.Refused refused) {
             refused.problems().forEach(problem -> refusals.add(problem.text()));
         }
-        return new Standing(config.slot(), facts, last, events, commands, refusals);
+        return new Standing(config.slot(), facts, last, events, commands, refusals, resumable);
     }
 
     /** How far back rows and records can be compared: before that, records may have been deleted by retention. */
@@ -266,10 +285,7 @@ public final class Recovery {
         Optional<Instant> remembered = memory.remembersSince(topics.rawEvents(), clock.instant());
         // What was committed after the last position was captured by nobody, whatever the topic has forgotten: one that
         // few keys go to makes it forgetful as a whole. A row tells when it was written, which may be long before that.
-        Optional<Instant> captured = standing.last()
-                .map(Written::timestampMs)
-                .map(Instant::ofEpochMilli)
-                .map(written -> written.minus(LONGEST_TRANSACTION));
+        Optional<Instant> captured = standing.readUpTo().map(written -> written.minus(LONGEST_TRANSACTION));
         Instant kept = clock.instant().minus(config.topics().rawRetention());
         if (remembered.isPresent() && captured.filter(kept::isAfter).isPresent()) {
             throw new StartRefused(STOOD_TOO_LONG.formatted(

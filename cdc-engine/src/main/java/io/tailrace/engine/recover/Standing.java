@@ -7,6 +7,7 @@ import io.tailrace.engine.source.Position.Ties;
 import io.tailrace.engine.source.Preflight;
 import io.tailrace.engine.source.SourceFacts;
 import io.tailrace.engine.source.SourceFacts.Owner;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,6 +19,7 @@ import java.util.Optional;
  * @param rawEvents id of that topic; empty when it is missing
  * @param rawCommands the same of the commands
  * @param refusals what an engine would be refused for
+ * @param resumable where the slot can be read on; present when nothing but a past change of the publication stands in the way
  */
 record Standing(
         String slot,
@@ -25,10 +27,16 @@ record Standing(
         Optional<Written> last,
         String rawEvents,
         String rawCommands,
-        List<String> refusals) {
+        List<String> refusals,
+        Optional<Position> resumable) {
+
+    /** When the last transaction that was read had committed. */
+    Optional<Instant> readUpTo() {
+        return position().map(Position::readUpToMs).map(Instant::ofEpochMilli);
+    }
 
     Optional<Position> position() {
-        return last.map(Written::position);
+        return last.map(Written::dated);
     }
 
     /**

@@ -32,6 +32,9 @@ public final class Comparison implements AutoCloseable {
     private final RawWords events;
     private final RawWords commands;
 
+    /** SQL for the time at which outbox row {@code t} was inserted. Rows and schema of release 0.1.0 have only this column. */
+    private String inserted = "t.occurred_at";
+
     private Comparison(Connection connection, TableNames tables, Map<String, Set<String>> columns) {
         this.connection = connection;
         this.tables = tables;
@@ -80,6 +83,7 @@ public final class Comparison implements AutoCloseable {
             statement.execute(RawWords.table("tailrace_raw_command"));
             Comparison comparison = new Comparison(connection, expected.tables(), expected.columns());
             comparison.requireRights();
+            comparison.findInsertTime();
             opened = true;
             return comparison;
         } catch (SQLException refused) {
@@ -135,10 +139,10 @@ public final class Comparison implements AutoCloseable {
     /** What the comparison of the outbox gave. */
     public Events events() throws SQLException {
         String query = """
-                SELECT (SELECT count(*) FROM %1$s), (SELECT extract(epoch FROM min(occurred_at)) FROM %1$s WHERE isfinite(occurred_at)),
+                SELECT (SELECT count(*) FROM %1$s), (SELECT extract(epoch FROM min(%2$s)) FROM %1$s t WHERE isfinite(%2$s)),
                        coalesce(sum(n - present) FILTER (WHERE reached), 0), coalesce(sum(n - present) FILTER (WHERE NOT reached), 0)
                   FROM tailrace_lacking_event
-                """.formatted(tables.qualified(tables.outbox()));
+                """.formatted(tables.qualified(tables.outbox()), inserted);
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(query)) {
             row.next();
@@ -171,24 +175,25 @@ public final class Comparison implements AutoCloseable {
         void take(TableRow row);
     }
 
-    /** Gives every row that lacks a record: events by {@code occurred_at} and id, then commands by {@code created_at} and id. */
+    /** Gives every row that lacks a record: events by insert time, {@code occurred_at} and id, then commands by {@code created_at} and id. */
     public void lacking(Taker taker) throws SQLException {
         // Of rows that share an id the topic has had the first ones; which they were only the count can tell.
         String outbox = tables.qualified(tables.outbox());
         read(
                 false,
                 """
-                SELECT %1$s FROM %2$s t JOIN tailrace_lacking_event l USING (id) WHERE l.reached AND l.n = 1
+                SELECT %1$s, %4$s AS inserted FROM %2$s t JOIN tailrace_lacking_event l USING (id) WHERE l.reached AND l.n = 1
                 UNION ALL
-                SELECT %3$s FROM (
-                    SELECT t.*, t.xmin AS row_xmin, l.present, row_number() OVER (PARTITION BY t.id ORDER BY t.occurred_at, t.ctid) AS nth
+                SELECT %3$s, %4$s FROM (
+                    SELECT t.*, t.xmin AS row_xmin, l.present, row_number() OVER (PARTITION BY t.id ORDER BY %4$s, t.occurred_at, t.ctid) AS nth
                       FROM %2$s t JOIN tailrace_lacking_event l USING (id) WHERE l.reached AND l.n > 1) t
                  WHERE nth > present
-                ORDER BY written, id
+                ORDER BY inserted, written, id
                 """.formatted(
                                 captured(false).selected("occurred_at", "t.xmin"),
                                 outbox,
-                                captured(false).selected("occurred_at", "t.row_xmin")),
+                                captured(false).selected("occurred_at", "t.row_xmin"),
+                                inserted),
                 taker);
         read(
                 true,
@@ -264,14 +269,26 @@ public final class Comparison implements AutoCloseable {
         }
     }
 
+    private void findInsertTime() throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(
+                "SELECT 1 FROM pg_attribute WHERE attrelid = ?::regclass AND attname = 'inserted_at'")) {
+            statement.setString(1, tables.qualified(tables.outbox()));
+            try (ResultSet column = statement.executeQuery()) {
+                if (column.next()) {
+                    inserted = "coalesce(t.inserted_at, t.occurred_at)";
+                }
+            }
+        }
+    }
+
     private void compareEvents(Optional<Instant> since) throws SQLException {
         String compare = """
                 CREATE TEMPORARY TABLE tailrace_lacking_event AS
                 SELECT id, t.n, coalesce(r.n, 0) AS present, t.latest >= ?::timestamptz AS reached
-                  FROM (SELECT id, count(*) AS n, max(occurred_at) AS latest FROM %s GROUP BY id) t
+                  FROM (SELECT id, count(*) AS n, max(%2$s) AS latest FROM %1$s t GROUP BY id) t
                   LEFT JOIN (SELECT id, count(*) AS n FROM tailrace_raw_event GROUP BY id) r USING (id)
                  WHERE t.n > coalesce(r.n, 0)
-                """.formatted(tables.qualified(tables.outbox()));
+                """.formatted(tables.qualified(tables.outbox()), inserted);
         try (PreparedStatement statement = connection.prepareStatement(compare)) {
             statement.setString(1, since.map(Instant::toString).orElse("-infinity"));
             statement.executeUpdate();

@@ -24,6 +24,7 @@ import java.util.Objects;
  * @param index of that row among those of the transaction that share its LSN, from 0: the rows of one COPY or multi-row INSERT do
  * @param rowsLsn after this commit no row was read, only heartbeats; {@value #UNKNOWN_LSN} when the last rows belong to a transaction
  *     whose commit was not seen yet, or when that was not noted
+ * @param readUpToMs commit time of the last transaction that was read, milliseconds since 1970 by the database's clock; 0 if unknown
  * @param ties what it holds for, beside the database
  */
 public record Position(
@@ -36,6 +37,7 @@ public record Position(
         long lsn,
         int index,
         long rowsLsn,
+        long readUpToMs,
         Ties ties) {
 
     /** No transaction has this id. */
@@ -57,7 +59,7 @@ public record Position(
      * @param rawEvents the topic that holds the rows up to the position
      * @param rawCommands the same for commands
      * @param publicationVersion changes whenever the publication or its list of tables is altered
-     * @param refusal why an engine was refused, where the reason can pass although rows are missing; only a recovery takes it away
+     * @param refusal why the publication may have skipped rows; only a recovery clears it
      */
     public record Ties(
             String publication, String rawEvents, String rawCommands, String publicationVersion, String refusal) {
@@ -93,7 +95,7 @@ public record Position(
     /** One that is tied to nothing yet. */
     public Position(
             String systemId, int timeline, String slot, int epoch, long commitLsn, long txId, long lsn, int index) {
-        this(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, UNKNOWN_LSN, Ties.UNKNOWN);
+        this(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, UNKNOWN_LSN, 0, Ties.UNKNOWN);
     }
 
     /** Where a slot begins that nothing was read from yet. */
@@ -121,22 +123,28 @@ public record Position(
     }
 
     private Position at(long commit, long atTxId, long atLsn, int atIndex, long rows) {
-        return new Position(systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, ties);
+        return new Position(systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, readUpToMs, ties);
     }
 
     /** The same on the timeline of a promoted standby. */
     public Position onTimeline(int newTimeline) {
-        return new Position(systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, ties);
+        return new Position(systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, ties);
     }
 
     /** The same, tied to what is there now. */
     public Position tiedTo(Ties known) {
-        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, known);
+        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, known);
+    }
+
+    /** The same with the commit time of the last transaction that was read. */
+    public Position readUpTo(long commitMs) {
+        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, commitMs, ties);
     }
 
     /** The same in a later epoch. */
     public Position inEpoch(int laterEpoch) {
-        return new Position(systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, ties);
+        return new Position(
+                systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, ties);
     }
 
     /** The value of the position record: JSON, LSNs as PostgreSQL prints them. */
@@ -164,6 +172,9 @@ public record Position(
         if (rowsLsn != UNKNOWN_LSN) {
             json.put("lsnRows", Lsn.text(rowsLsn));
         }
+        if (readUpToMs != 0) {
+            json.put("readUpToMs", readUpToMs);
+        }
         return json.toString();
     }
 
@@ -185,6 +196,7 @@ public record Position(
                     Lsn.parse(required(json, "lsn").asText()),
                     required(json, "index").asInt(),
                     Lsn.parse(json.path("lsnRows").asText("0/0")),
+                    json.path("readUpToMs").asLong(0),
                     new Ties(
                             json.path("publicationId").asText(""),
                             json.path("rawEventsId").asText(""),

@@ -32,17 +32,27 @@ public record Preflight(
 
     private static final String MIGRATE = "Run: tailrace db migrate";
 
+    /** Where rows may be missing even after a problem is no longer visible. */
+    public enum Gap {
+        /** Nowhere, or the problem stays visible until a recovery. */
+        NONE,
+        /** The publication skipped rows. Stored with the position. */
+        PUBLICATION,
+        /** This copy of the database lacks log that was read. Stored in the copy. */
+        LOG
+    }
+
     /**
      * Something that stands in the way.
      *
      * @param passing whether it may pass by itself, so that waiting is right
-     * @param leavesGap whether rows may be missing also when nothing of it can be seen any more
+     * @param gap what it leaves behind
      */
-    public record Problem(String text, boolean passing, boolean leavesGap) {
+    public record Problem(String text, boolean passing, Gap gap) {
 
         /** One that leaves nothing behind when it has passed. */
         public Problem(String text, boolean passing) {
-            this(text, passing, false);
+            this(text, passing, Gap.NONE);
         }
     }
 
@@ -109,13 +119,17 @@ public record Preflight(
     public Start start(SourceFacts facts, Optional<Position> position, String rawEvents, String rawCommands) {
         Ties now = ties(facts, rawEvents, rawCommands);
         if (position.isPresent()) {
-            Position last = withoutHeartbeatsOfThePast(facts, position.get());
-            List<Problem> problems = positional(facts, last);
+            Position last = LogRules.withoutHeartbeatsOfThePast(facts, position.get());
+            List<Problem> problems = new LogRules(slotName).problems(facts, last);
             remade(facts, last, now, problems);
-            boolean remembered = !last.ties().refusal().isEmpty();
-            if (remembered && problems.isEmpty() && gap(facts.publication()).isEmpty()) {
-                problems.add(refusal("An engine was refused here, and no recovery was run since. It said then: "
-                        + last.ties().refusal()));
+            if (problems.isEmpty() && gap(facts.publication()).isEmpty()) {
+                if (last.ties().refusal().isEmpty()) {
+                    new PublicationRules(publicationName, tables, columns)
+                            .alteredSince(last, facts)
+                            .ifPresent(problems::add);
+                } else {
+                    problems.add(remembered(last.ties().refusal()));
+                }
             }
             return problems.isEmpty()
                     ? new Start.Resume(last.onTimeline(facts.timeline()).tiedTo(now))
@@ -148,6 +162,16 @@ public record Preflight(
                 .tiedTo(now));
     }
 
+    /** Where the slot can be read on if the rows that the publication skipped are disregarded; empty if it cannot. */
+    public Optional<Position> despitePublication(
+            SourceFacts facts, Position last, String rawEvents, String rawCommands) {
+        Ties then = last.ties();
+        Position unversioned = last.tiedTo(new Ties(then.publication(), then.rawEvents(), then.rawCommands()));
+        return start(facts, Optional.of(unversioned), rawEvents, rawCommands) instanceof Start.Resume resume
+                ? Optional.of(resume.from())
+                : Optional.empty();
+    }
+
     /** What a position is tied to from now on. */
     public static Ties ties(SourceFacts facts, String rawEvents, String rawCommands) {
         return new Ties(
@@ -161,30 +185,6 @@ public record Preflight(
     /** Why rows that are committed now are passed over by the publication; empty when none are. */
     public Optional<Problem> gap(Optional<Publication> publication) {
         return new PublicationRules(publicationName, tables, columns).gap(publication);
-    }
-
-    /**
-     * A promoted standby may lack the last heartbeats. If it has everything that had rows, nothing is lost: the log goes on where the
-     * timelines part.
-     */
-    private static Position withoutHeartbeatsOfThePast(SourceFacts facts, Position last) {
-        long rows = last.rowsLsn();
-        return endOf(last.timeline(), facts)
-                .filter(end -> last.timeline() != facts.timeline() && rows != Position.UNKNOWN_LSN)
-                .filter(end -> isBeyond(last, end) && Lsn.compare(rows, end) <= 0)
-                .map(last::atCommit)
-                .orElse(last);
-    }
-
-    private static boolean isBeyond(Position position, long end) {
-        return Lsn.compare(position.commitLsn(), end) > 0 || Lsn.compare(position.lsn(), end) > 0;
-    }
-
-    private static Optional<Long> endOf(int timeline, SourceFacts facts) {
-        return facts.history().stream()
-                .filter(past -> past.timeline() == timeline)
-                .map(SourceFacts.TimelineSwitch::endLsn)
-                .findAny();
     }
 
     private void owner(Optional<Owner> owner, List<Problem> problems) {
@@ -258,49 +258,6 @@ public record Preflight(
         };
     }
 
-    private List<Problem> positional(SourceFacts facts, Position position) {
-        long known = position.commitLsn();
-        if (!position.systemId().equals(facts.systemId())) {
-            List<Problem> another = new ArrayList<>();
-            another.add(
-                    refusal("This is another database cluster: its system id is %s, the last position was taken on %s."
-                                    .formatted(facts.systemId(), position.systemId())
-                            + " LSNs of two clusters do not compare, so only the rows themselves tell what the raw topics lack."
-                            + WayOut.since(Lsn.text(known) + " of the other cluster", facts.flushLsn())
-                            + WayOut.or("connect to the cluster you meant")));
-            return another;
-        }
-        List<Problem> problems = new ArrayList<>();
-        if (position.timeline() != facts.timeline()) {
-            timeline(facts, position, problems);
-        }
-        Optional<Slot> slot = facts.slot();
-        if (slot.isEmpty()) {
-            problems.add(refusal(
-                    "Slot %s is gone. Rows committed after %s were captured by nobody; they are still in the tables. A new slot alone would leave that gap."
-                                    .formatted(slotName, Lsn.text(known))
-                            + WayOut.of(known, facts.flushLsn())));
-        } else if (Lsn.compare(slot.get().confirmedLsn(), known) > 0) {
-            long confirmed = slot.get().confirmedLsn();
-            problems.add(refusal(
-                    "Slot %s is confirmed up to %s, the last position in Kafka is %s: somebody moved or re-created the slot."
-                                    .formatted(slotName, Lsn.text(confirmed), Lsn.text(known))
-                            + " Rows committed between %s and %s were captured by nobody; they are still in the tables."
-                                    .formatted(Lsn.text(known), Lsn.text(confirmed))
-                            + WayOut.of(known, confirmed)));
-        }
-        if (problems.isEmpty() && !facts.inRecovery() && Lsn.compare(known, facts.flushLsn()) > 0) {
-            // The log grows on, and once it is beyond the position nothing tells the two apart any more.
-            problems.add(gap(
-                    "The last position in Kafka is %s, but the log of the database ends at %s: it was restored from a backup."
-                                    .formatted(Lsn.text(known), Lsn.text(facts.flushLsn()))
-                            + " New rows would be taken for old ones and skipped; rows that the database has forgotten are in the"
-                            + " raw topics."
-                            + WayOut.of(facts.flushLsn(), known)));
-        }
-        return problems;
-    }
-
     /** What has the old name and is another thing. */
     private void remade(SourceFacts facts, Position position, Ties now, List<Problem> problems) {
         Ties then = position.ties();
@@ -336,24 +293,6 @@ public record Preflight(
         return !then.isEmpty() && !now.isEmpty() && !then.equals(now);
     }
 
-    private static void timeline(SourceFacts facts, Position position, List<Problem> problems) {
-        long known = position.commitLsn();
-        Optional<Long> end = endOf(position.timeline(), facts);
-        if (end.isEmpty()) {
-            problems.add(refusal(
-                    "The database is on timeline %d, which does not descend from timeline %d of the last position (%s): the same log was continued twice, and this is the other continuation."
-                                    .formatted(facts.timeline(), position.timeline(), Lsn.text(known))
-                            + WayOut.since(Lsn.text(known) + " of timeline " + position.timeline(), facts.flushLsn())
-                            + WayOut.or("connect to the server you meant")));
-        } else if (isBeyond(position, end.get())) {
-            problems.add(refusal(
-                    "The database left timeline %d at %s, before the last position in Kafka (%s): rows after that are in the"
-                                    .formatted(position.timeline(), Lsn.text(end.get()), Lsn.text(known))
-                            + " raw topics although this database has forgotten them."
-                            + WayOut.of(end.get(), known)));
-        }
-    }
-
     private String slotMissing(SourceFacts facts) {
         long from = facts.owner().flatMap(Owner::slotCreatedLsn).orElse(0L);
         if (facts.owner().map(Owner::started).orElse(false)) {
@@ -371,9 +310,13 @@ public record Preflight(
         return new Start.Refused(List.of(refusal(text)));
     }
 
-    /** A refusal that holds until a recovery was run. */
+    /** The publication may have skipped rows; the refusal holds until a recovery. */
     static Problem gap(String text) {
-        return new Problem(text, false, true);
+        return new Problem(text, false, Gap.PUBLICATION);
+    }
+
+    static Problem remembered(String reason) {
+        return refusal("An engine was refused here, and no recovery was run since. It said then: " + reason);
     }
 
     static Problem refusal(String text) {

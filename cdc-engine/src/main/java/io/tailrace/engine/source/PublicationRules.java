@@ -37,7 +37,41 @@ record PublicationRules(String publication, TableNames tables, Map<String, Set<S
         }
         List<Problem> problems = new ArrayList<>();
         look(found.get(), problems);
-        return problems.stream().filter(Problem::leavesGap).findFirst();
+        return problems.stream()
+                .filter(problem -> problem.gap() == Preflight.Gap.PUBLICATION)
+                .findFirst();
+    }
+
+    /**
+     * Refuses a publication that was altered since a position: the catalogs do not show whether it was incomplete in between. Two changes
+     * are accepted: a new owner, and a table that was added by the transaction that altered or partitioned it.
+     */
+    Optional<Problem> alteredSince(Position last, SourceFacts facts) {
+        String version = last.ties().publicationVersion();
+        if (version.isEmpty() || facts.publication().isEmpty()) {
+            return Optional.empty();
+        }
+        Publication found = facts.publication().get();
+        List<String> then = List.of(version.split(" ", -1));
+        List<String> now = List.of(found.version().split(" ", -1));
+        boolean optionsKept = then.get(0).equals(now.get(0)) || !owner(version).equals(owner(found.version()));
+        boolean tablesKept = now.stream()
+                .skip(1)
+                .allMatch(entry ->
+                        then.contains(entry) || found.alteredWithTable().contains(entry));
+        if (optionsKept && tablesKept) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Preflight.gap(
+                        "Publication %s was altered since the last position. If it lacked a table or INSERT meanwhile, rows were skipped."
+                                        .formatted(publication)
+                                + WayOut.AFTERWARDS
+                                + "\n  If it never did, keep the slot and continue: tailrace engine recover --accept-gap --note WHY"));
+    }
+
+    private static String owner(String version) {
+        return version.split("/", 2)[0];
     }
 
     private void look(Publication found, List<Problem> problems) {

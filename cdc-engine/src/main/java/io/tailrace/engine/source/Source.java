@@ -4,10 +4,9 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.SourceFacts.Owner;
 import io.tailrace.engine.source.SourceFacts.Publication;
 import io.tailrace.engine.source.SourceFacts.Slot;
-import io.tailrace.engine.source.SourceFacts.Table;
 import io.tailrace.engine.source.SourceFacts.TimelineSwitch;
+import io.tailrace.engine.source.SourceFacts.TransactionStatus;
 import java.nio.charset.StandardCharsets;
-import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -15,12 +14,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +30,10 @@ public final class Source {
 
     /** SQLSTATE of a privilege that is missing. */
     private static final String FORBIDDEN = "42501";
+
+    private static final String UNDEFINED_COLUMN = "42703";
+
+    private static final String ID_IN_THE_FUTURE = "22023";
 
     private static final Duration TERMINATION = Duration.ofSeconds(3);
 
@@ -50,6 +50,11 @@ public final class Source {
 
     /** Reads what the pre-flight judges. Needs no lock and no more than the role's own rights. */
     public SourceFacts facts() throws SQLException {
+        return facts(Optional.empty());
+    }
+
+    /** The same with the status of the transaction that a position lies in. */
+    public SourceFacts facts(Optional<Position> last) throws SQLException {
         try (Connection replication = connections.replication(applicationName);
                 Connection sql = connections.sql(applicationName)) {
             Identity identity = identify(replication);
@@ -66,7 +71,8 @@ public final class Source {
                     slot(sql),
                     publication(sql),
                     owner,
-                    owner.isPresent() ? rowsExist(sql) : Optional.empty());
+                    owner.isPresent() ? rowsExist(sql) : Optional.empty(),
+                    status(sql, last.map(Position::txId).orElse(Position.NO_TRANSACTION)));
         }
     }
 
@@ -108,14 +114,48 @@ public final class Source {
 
     /** Notes that a position exists from now on, so that its absence means that it was lost. */
     public void markStarted() throws SQLException {
-        String update = "UPDATE %s SET started_at = now() WHERE slot = ? AND started_at IS NULL"
-                .formatted(expected.tables().qualified(TableNames.SOURCE));
+        update("started_at = now() WHERE slot = ? AND started_at IS NULL", expected.slotName());
+    }
+
+    /** Tells {@code emit} the size of the largest record that the raw topics accept. */
+    public void storeRecordLimit(int bytes) throws SQLException {
+        updateIfMigrated("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
+    }
+
+    /** Stores a refusal in the database, so that it holds for this copy and no other. The first one is kept. */
+    public void storeRefusal(String reason) throws SQLException {
+        updateIfMigrated("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, expected.slotName());
+    }
+
+    /** Clears the stored refusal. Call it after the new position is committed. */
+    public void clearRefusal() throws SQLException {
+        updateIfMigrated("refusal = NULL WHERE refusal IS NOT NULL");
+    }
+
+    /** A restored backup may have the schema of release 0.1.0. */
+    private void updateIfMigrated(String assignment, Object... values) throws SQLException {
+        try {
+            update(assignment, values);
+        } catch (SQLException e) {
+            if (!UNDEFINED_COLUMN.equals(e.getSQLState())) {
+                throw e;
+            }
+            LOG.warn(
+                    "The schema is too old to store refusals and the record limit. Run tailrace db migrate: slot={}",
+                    expected.slotName());
+        }
+    }
+
+    private void update(String assignment, Object... values) throws SQLException {
+        String update = "UPDATE %s SET %s".formatted(expected.tables().qualified(TableNames.SOURCE), assignment);
         try (Connection sql = connections.sql(applicationName);
                 Statement local = sql.createStatement();
                 PreparedStatement statement = sql.prepareStatement(update)) {
             // While a synchronous standby is away a commit waits for it, also after its client has given up.
             local.execute("SET synchronous_commit = local");
-            statement.setString(1, expected.slotName());
+            for (int i = 0; i < values.length; i++) {
+                statement.setObject(i + 1, values[i]);
+            }
             statement.executeUpdate();
         }
     }
@@ -219,48 +259,33 @@ public final class Source {
 
     /** The publication of the engine, over a connection that is kept. */
     Optional<Publication> publication(Connection sql) throws SQLException {
-        // What is altered has another xmin, what is taken out and put back another oid.
-        String query = """
-                SELECT oid::text AS id, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot,
-                       xmin::text || coalesce((SELECT string_agg(format(' %s/%s', r.oid, r.xmin), '' ORDER BY r.oid)
-                                                 FROM pg_publication_rel r WHERE r.prpubid = p.oid), '') AS version
-                  FROM pg_publication p
-                 WHERE pubname = ?
-                """;
-        try (PreparedStatement statement = sql.prepareStatement(query)) {
-            statement.setString(1, expected.publicationName());
-            try (ResultSet row = statement.executeQuery()) {
-                if (!row.next()) {
-                    return Optional.empty();
-                }
-                return Optional.of(new Publication(
-                        row.getString("id"),
-                        row.getBoolean("pubinsert"),
-                        row.getBoolean("pubupdate"),
-                        row.getBoolean("pubdelete"),
-                        row.getBoolean("pubtruncate"),
-                        row.getBoolean("pubviaroot"),
-                        publishedTables(sql),
-                        row.getString("version")));
-            }
-        }
+        return new PublicationReader(expected).read(sql);
     }
 
-    private List<Table> publishedTables(Connection sql) throws SQLException {
-        String query = "SELECT schemaname, tablename, attnames, rowfilter FROM pg_publication_tables WHERE pubname = ?";
+    private static TransactionStatus status(Connection sql, long txId) throws SQLException {
+        if (txId == Position.NO_TRANSACTION) {
+            return TransactionStatus.COMMITTED;
+        }
+        // Widens the 32 bits to the nearest full id. A slot keeps the server within 2^31 transactions of its position.
+        String query = """
+                SELECT pg_xact_status(greatest(latest + (? - latest)::bit(32)::int, 0)::text::xid8)
+                  FROM (SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint AS latest) server
+                """;
         try (PreparedStatement statement = sql.prepareStatement(query)) {
-            statement.setString(1, expected.publicationName());
+            statement.setLong(1, txId);
             try (ResultSet row = statement.executeQuery()) {
-                List<Table> tables = new ArrayList<>();
-                while (row.next()) {
-                    tables.add(new Table(
-                            row.getString("schemaname"),
-                            row.getString("tablename"),
-                            texts(row.getArray("attnames")),
-                            row.getString("rowfilter") != null));
-                }
-                return tables;
+                required(row, "pg_xact_status");
+                return switch (String.valueOf(row.getString(1))) {
+                    case "aborted" -> TransactionStatus.ABORTED;
+                    case "in progress" -> TransactionStatus.IN_PROGRESS;
+                    default -> TransactionStatus.COMMITTED;
+                };
             }
+        } catch (SQLException e) {
+            if (ID_IN_THE_FUTURE.equals(e.getSQLState())) {
+                return TransactionStatus.ABORTED;
+            }
+            throw e;
         }
     }
 
@@ -274,9 +299,12 @@ public final class Source {
                 }
             }
         }
-        String query =
-                "SELECT namespace, slot, publication, slot_created_lsn::text AS created, started_at IS NOT NULL AS started FROM "
-                        + table;
+        // to_jsonb: the schema of release 0.1.0 lacks the column.
+        String query = """
+                SELECT namespace, slot, publication, slot_created_lsn::text AS created, started_at IS NOT NULL AS started,
+                       coalesce(to_jsonb(s) ->> 'refusal', '') AS refusal
+                  FROM %s s
+                """.formatted(table);
         try (Statement statement = sql.createStatement();
                 ResultSet row = statement.executeQuery(query)) {
             if (!row.next()) {
@@ -288,7 +316,8 @@ public final class Source {
                     row.getString("slot"),
                     row.getString("publication"),
                     created == null ? Optional.empty() : Optional.of(Lsn.parse(created)),
-                    row.getBoolean("started")));
+                    row.getBoolean("started"),
+                    row.getString("refusal")));
         }
     }
 
@@ -305,16 +334,6 @@ public final class Source {
             LOG.debug("Whether there are rows cannot be seen", notAllowedOrMissing);
             return Optional.empty();
         }
-    }
-
-    private static Set<String> texts(@Nullable Array array) throws SQLException {
-        Set<String> texts = new HashSet<>();
-        if (array != null) {
-            for (Object element : (Object[]) array.getArray()) {
-                texts.add(String.valueOf(element));
-            }
-        }
-        return texts;
     }
 
     private static void required(ResultSet row, String what) throws SQLException {

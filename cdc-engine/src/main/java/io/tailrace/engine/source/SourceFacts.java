@@ -18,6 +18,7 @@ import java.util.Set;
  * @param publication the publication of this engine, if it exists
  * @param owner the row that says whose the tables are, if there is one
  * @param rowsExist whether outbox or command table hold rows; empty when this role may not look
+ * @param transaction status of the transaction that the last position lies in
  */
 public record SourceFacts(
         String systemId,
@@ -30,7 +31,18 @@ public record SourceFacts(
         Optional<Slot> slot,
         Optional<Publication> publication,
         Optional<Owner> owner,
-        Optional<Boolean> rowsExist) {
+        Optional<Boolean> rowsExist,
+        TransactionStatus transaction) {
+
+    /** What the server knows of a transaction. */
+    public enum TransactionStatus {
+        /** Committed, too old to tell, or not asked for. */
+        COMMITTED,
+        /** Running, prepared, or waiting for a synchronous standby. */
+        IN_PROGRESS,
+        /** Rolled back, or never begun on this server. */
+        ABORTED
+    }
 
     /** A timeline that ended at an LSN, because a standby was promoted or a backup restored. */
     public record TimelineSwitch(int timeline, long endLsn) {}
@@ -56,7 +68,8 @@ public record SourceFacts(
      * A publication with what it publishes.
      *
      * @param id which one of those that had this name
-     * @param version changes whenever it or its list of tables is altered, also when it is altered back
+     * @param version {@code owner/xmin} of the publication, then {@code oid/xmin} of its entry for each captured table, separated by spaces
+     * @param alteredWithTable the entries of the version whose transaction also created or altered a column of a captured table
      */
     public record Publication(
             String id,
@@ -66,7 +79,8 @@ public record SourceFacts(
             boolean truncate,
             boolean viaRoot,
             List<Table> tables,
-            String version) {
+            String version,
+            Set<String> alteredWithTable) {
 
         /** One of no particular version. */
         public Publication(
@@ -77,7 +91,7 @@ public record SourceFacts(
                 boolean truncate,
                 boolean viaRoot,
                 List<Table> tables) {
-            this(id, insert, update, delete, truncate, viaRoot, tables, "");
+            this(id, insert, update, delete, truncate, viaRoot, tables, "", Set.of());
         }
     }
 
@@ -89,9 +103,22 @@ public record SourceFacts(
      *
      * @param slotCreatedLsn where the slot began, if it was noted
      * @param started whether a position was ever written
+     * @param refusal why the log of this copy of the database does not continue the position; empty if none is stored
      */
     public record Owner(
-            String namespace, String slot, String publication, Optional<Long> slotCreatedLsn, boolean started) {}
+            String namespace,
+            String slot,
+            String publication,
+            Optional<Long> slotCreatedLsn,
+            boolean started,
+            String refusal) {
+
+        /** One without a stored refusal. */
+        public Owner(
+                String namespace, String slot, String publication, Optional<Long> slotCreatedLsn, boolean started) {
+            this(namespace, slot, publication, slotCreatedLsn, started, "");
+        }
+    }
 
     public SourceFacts {
         history = List.copyOf(history);
@@ -110,6 +137,7 @@ public record SourceFacts(
                 seen,
                 publication,
                 owner,
-                rowsExist);
+                rowsExist,
+                transaction);
     }
 }

@@ -309,7 +309,8 @@ class PreflightTest {
                     slot,
                     publication,
                     owner,
-                    Optional.of(rowsExist));
+                    Optional.of(rowsExist),
+                    SourceFacts.TransactionStatus.COMMITTED);
         }
     }
 }

@@ -60,9 +60,15 @@ public final class DoneRows {
         this.name = name;
     }
 
-    /** Events, by when they occurred. */
+    /** Events, by when they were inserted. Rows of release 0.1.0 have only {@code occurred_at}. */
     public static DoneRows ofEvents(TableNames names) {
-        return new DoneRows(names, names.outbox(), "id", OLDER.formatted("t.occurred_at"), 1, Optional.empty());
+        return new DoneRows(
+                names,
+                names.outbox(),
+                "id",
+                OLDER.formatted("coalesce(t.inserted_at, t.occurred_at)"),
+                1,
+                Optional.empty());
     }
 
     /**

@@ -60,6 +60,23 @@ public final class EngineRead {
         return Optional.of(new Mark(xmin));
     }
 
+    /**
+     * As {@link #all}, for rows that a recovery may need. A slot that is created during the wait confirms the mark although no engine has
+     * read it, so the slot must confirm a second mark.
+     */
+    public Optional<Mark> allConfirmedTwice(Connection connection, Duration patience, Waiting waiting)
+            throws SQLException {
+        Optional<Mark> first = all(connection, patience, waiting);
+        if (first.isEmpty()) {
+            return first;
+        }
+        try (Statement statement = connection.createStatement()) {
+            // Writes a commit record, so that the second mark lies after the start of a new slot.
+            statement.execute("SELECT pg_current_xact_id()");
+        }
+        return all(connection, patience, waiting).isPresent() ? first : Optional.empty();
+    }
+
     private boolean isConfirmed(Connection connection, String lsn) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(CONFIRMED)) {
             statement.setString(1, lsn);

@@ -74,7 +74,7 @@ final class Retention {
             }
         }
         if (!times.done().isZero()) {
-            Optional<Mark> read = new EngineRead(config.slot()).all(connection, ENGINE_PATIENCE, waiting);
+            Optional<Mark> read = new EngineRead(config.slot()).allConfirmedTwice(connection, ENGINE_PATIENCE, waiting);
             if (!waiting.forTime(Duration.ZERO)) {
                 return; // A stop cuts the wait short.
             }

@@ -1,0 +1,125 @@
+package io.tailrace.engine.source;
+
+import static io.tailrace.engine.source.Preflight.refusal;
+
+import io.tailrace.engine.source.Preflight.Gap;
+import io.tailrace.engine.source.Preflight.Problem;
+import io.tailrace.engine.source.SourceFacts.Owner;
+import io.tailrace.engine.source.SourceFacts.Slot;
+import io.tailrace.engine.source.SourceFacts.TransactionStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks that the log and the slot of a server continue a position. Pure. */
+record LogRules(String slotName) {
+
+    List<Problem> problems(SourceFacts facts, Position position) {
+        long known = position.commitLsn();
+        if (!position.systemId().equals(facts.systemId())) {
+            List<Problem> another = new ArrayList<>();
+            another.add(
+                    refusal("This is another database cluster: its system id is %s, the last position was taken on %s."
+                                    .formatted(facts.systemId(), position.systemId())
+                            + " LSNs of two clusters do not compare, so only the rows themselves tell what the raw topics lack."
+                            + WayOut.since(Lsn.text(known) + " of the other cluster", facts.flushLsn())
+                            + WayOut.or("connect to the cluster you meant")));
+            return another;
+        }
+        List<Problem> problems = new ArrayList<>();
+        if (position.timeline() != facts.timeline()) {
+            timeline(facts, position, problems);
+        }
+        Optional<Slot> slot = facts.slot();
+        if (slot.isEmpty()) {
+            problems.add(refusal(
+                    "Slot %s is gone. Rows committed after %s were captured by nobody; they are still in the tables. A new slot alone would leave that gap."
+                                    .formatted(slotName, Lsn.text(known))
+                            + WayOut.of(known, facts.flushLsn())));
+        } else if (Lsn.compare(slot.get().confirmedLsn(), known) > 0) {
+            long confirmed = slot.get().confirmedLsn();
+            problems.add(refusal(
+                    "Slot %s is confirmed up to %s, the last position in Kafka is %s: somebody moved or re-created the slot."
+                                    .formatted(slotName, Lsn.text(confirmed), Lsn.text(known))
+                            + " Rows committed between %s and %s were captured by nobody; they are still in the tables."
+                                    .formatted(Lsn.text(known), Lsn.text(confirmed))
+                            + WayOut.of(known, confirmed)));
+        }
+        if (problems.isEmpty() && !facts.inRecovery() && Lsn.compare(known, facts.flushLsn()) > 0) {
+            // The log grows on, and once it is beyond the position nothing tells the two apart any more.
+            problems.add(gap(
+                    "The last position in Kafka is %s, but the log of the database ends at %s: it was restored from a backup."
+                                    .formatted(Lsn.text(known), Lsn.text(facts.flushLsn()))
+                            + " New rows would be taken for old ones and skipped; rows that the database has forgotten are in the"
+                            + " raw topics."
+                            + WayOut.of(facts.flushLsn(), known)));
+        }
+        String stored = facts.owner().map(Owner::refusal).orElse("");
+        if (problems.isEmpty() && !stored.isEmpty()) {
+            problems.add(Preflight.remembered(stored));
+        }
+        if (problems.isEmpty() && !facts.inRecovery() && lacksCommit(facts, position)) {
+            problems.add(gap(
+                    "The database has not committed transaction %d, whose rows are in the raw topics: a failover or a restore lost the commit."
+                                    .formatted(position.txId())
+                            + " The header tailrace-xid identifies these rows." + WayOut.of(known, facts.flushLsn())));
+        }
+        return problems;
+    }
+
+    private static void timeline(SourceFacts facts, Position position, List<Problem> problems) {
+        long known = position.commitLsn();
+        Optional<Long> end = endOf(position.timeline(), facts);
+        if (end.isEmpty()) {
+            problems.add(refusal(
+                    "The database is on timeline %d, which does not descend from timeline %d of the last position (%s): the same log was continued twice, and this is the other continuation."
+                                    .formatted(facts.timeline(), position.timeline(), Lsn.text(known))
+                            + WayOut.since(Lsn.text(known) + " of timeline " + position.timeline(), facts.flushLsn())
+                            + WayOut.or("connect to the server you meant")));
+        } else if (isBeyond(position, end.get())) {
+            problems.add(refusal(
+                    "The database left timeline %d at %s, before the last position in Kafka (%s): rows after that are in the"
+                                    .formatted(position.timeline(), Lsn.text(end.get()), Lsn.text(known))
+                            + " raw topics although this database has forgotten them."
+                            + WayOut.of(end.get(), known)));
+        }
+    }
+
+    /**
+     * A promoted standby may lack the last heartbeats. If it has everything that had rows, nothing is lost: the log goes on where the
+     * timelines part.
+     */
+    static Position withoutHeartbeatsOfThePast(SourceFacts facts, Position last) {
+        long rows = last.rowsLsn();
+        return endOf(last.timeline(), facts)
+                .filter(end -> last.timeline() != facts.timeline() && rows != Position.UNKNOWN_LSN)
+                .filter(end -> isBeyond(last, end) && Lsn.compare(rows, end) <= 0)
+                .map(last::atCommit)
+                .orElse(last);
+    }
+
+    private static boolean isBeyond(Position position, long end) {
+        return Lsn.compare(position.commitLsn(), end) > 0 || Lsn.compare(position.lsn(), end) >= 0;
+    }
+
+    private static Optional<Long> endOf(int timeline, SourceFacts facts) {
+        return facts.history().stream()
+                .filter(past -> past.timeline() == timeline)
+                .map(SourceFacts.TimelineSwitch::endLsn)
+                .findAny();
+    }
+
+    /** The log holds the rows of a transaction before its commit, so a copy can have the rows alone. */
+    private static boolean lacksCommit(SourceFacts facts, Position position) {
+        boolean inRows = position.txId() != Position.NO_TRANSACTION && position.rowsLsn() == Position.UNKNOWN_LSN;
+        // On the same timeline a commit that waits for a synchronous standby is still in progress.
+        return inRows
+                && (facts.transaction() == TransactionStatus.ABORTED
+                        || (facts.transaction() == TransactionStatus.IN_PROGRESS
+                                && position.timeline() != facts.timeline()));
+    }
+
+    private static Problem gap(String text) {
+        return new Problem(text, false, Gap.LOG);
+    }
+}

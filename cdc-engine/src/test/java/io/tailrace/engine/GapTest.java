@@ -1,0 +1,137 @@
+package io.tailrace.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.config.OutboxConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.engine.publish.PositionTopic;
+import io.tailrace.engine.publish.RawProducer;
+import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.recover.Order.Way;
+import io.tailrace.engine.recover.Report;
+import io.tailrace.engine.source.Position;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+
+/** Gaps that neither the slot nor the dates of the rows show. */
+@RealParts
+class GapTest {
+
+    private static final String DATED =
+            "INSERT INTO tailrace.outbox (event_name, ordering_key, occurred_at) VALUES ('%s', 'k', '%s')";
+
+    @Test
+    void backdatedEventsAreRecoveredInInsertOrder(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        stack.execute(
+                EngineFixture.dropSlot(config.slot()),
+                DATED.formatted("a.first", "2001-01-01"),
+                "INSERT INTO tailrace.outbox (event_name, ordering_key, occurred_at, inserted_at) VALUES ('a.second', 'k', '2000-01-01', '2000-01-01')");
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(2);
+        assertThat(names(stack, 2)).containsExactly("a.first", "a.second");
+    }
+
+    /** The position's record is new, and the last transaction that the engine read is five days old. */
+    @Test
+    void theBacklogOfALaggingEngineIsRecovered(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        rewritePosition(config, last -> {
+            assertThat(last.readUpToMs()).isPositive();
+            return last.readUpTo(last.readUpToMs() - Duration.ofDays(5).toMillis());
+        });
+        stack.execute(
+                EngineFixture.dropSlot(config.slot()),
+                DATED.formatted("a.unread", "now"),
+                "UPDATE tailrace.outbox SET inserted_at = now() - interval '4 days' WHERE event_name = 'a.unread'");
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
+    }
+
+    @Test
+    void aPublicationThatWasChangedAndChangedBackIsRefused(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        String alter = "ALTER PUBLICATION " + config.publication();
+        stack.execute(
+                alter + " DROP TABLE tailrace.outbox",
+                DATED.formatted("a.skipped", "now"),
+                "ALTER TABLE tailrace.outbox ALTER COLUMN user_id TYPE varchar(900)",
+                alter + " ADD TABLE tailrace.outbox");
+        RefusalTest.assertRefused(stack, config, "was altered since the last position", "recover --from-table");
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
+        stack.execute(alter + " OWNER TO pg_database_owner");
+        assertThat(new EngineOperations(config).refusals()).isEmpty();
+    }
+
+    @Test
+    void messagesSurviveARefusalForThePublication(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        TailraceConfig config = EngineFixture.config(stack).with(new OutboxConfig(OutboxMode.MESSAGE));
+        try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
+            fixture.awaitState(Health.State.READY);
+            // Leaves the same trace as a change that was undone between two checks.
+            stack.execute("ALTER PUBLICATION " + config.publication() + " SET (publish = 'insert')");
+            fixture.awaitState(Health.State.FAILED);
+        }
+        stack.execute("SELECT tailrace.emit('a.meanwhile')");
+        assertThatThrownBy(() -> recover(config, Way.FROM_TABLE)).hasMessageContaining("--accept-gap");
+        recover(config, Way.ACCEPT_GAP);
+        try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
+            fixture.awaitState(Health.State.READY);
+            assertThat(names(stack, 1)).containsExactly("a.meanwhile");
+        }
+    }
+
+    /** One event was published a month ago and updated just now, as scrubbing does. Retention has deleted its record. */
+    private static TailraceConfig withAnExpiredRecord(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        try (EngineFixture fixture = new EngineFixture(stack).started();
+                Admin admin = stack.admin()) {
+            stack.execute(DATED.formatted("a.published", "now"));
+            String topic = fixture.topics.rawEvents();
+            int partition = stack.reader()
+                    .awaitCount(1, EngineFixture.PATIENCE, topic)
+                    .get(0)
+                    .partition();
+            admin.deleteRecords(Map.of(new TopicPartition(topic, partition), RecordsToDelete.beforeOffset(-1)))
+                    .all()
+                    .get();
+        }
+        RefusalTest.awaitNobody(stack);
+        stack.execute("UPDATE tailrace.outbox SET inserted_at = now() - interval '30 days'");
+        return EngineFixture.config(stack);
+    }
+
+    static void rewritePosition(TailraceConfig config, UnaryOperator<Position> change) {
+        PositionTopic positions =
+                new PositionTopic(config.kafka(), config.topicNames().positions(), config.slot());
+        try (RawProducer producer = new RawProducer(
+                config.kafka(), config.namespace().engineTransactionalId(config.slot()), 1 << 20, 1, positions)) {
+            producer.begin();
+            producer.commit(change.apply(positions.last().orElseThrow()));
+        }
+    }
+
+    static Report recover(TailraceConfig config, Way way) throws SQLException {
+        return new EngineOperations(config)
+                .recover(new Order(way, false, Optional.empty(), "operator", ""), Clock.systemUTC(), line -> {});
+    }
+
+    private static List<String> names(Stack stack, int count) {
+        return stack.reader().awaitCount(count, EngineFixture.PATIENCE, stack.namespace() + ".raw.events").stream()
+                .map(record -> EngineFixture.header(record, "ce_type"))
+                .toList();
+    }
+}
