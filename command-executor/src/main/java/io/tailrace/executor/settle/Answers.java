@@ -76,9 +76,10 @@ public final class Answers {
         Headers.Builder headers = fresh(due, Kind.EARLY)
                 .put(HeaderName.TURN, Math.max(progress.turn(), due.row().turn()))
                 .put(HeaderName.WAIT, waitMillis);
+        // A command whose place was lost in a failover waits outside its lane, where it blocks no other row.
         Place place = progress.place() != null
                 ? progress.place()
-                : due.released() ? due.row().place() : null;
+                : due.released() && due.row().event() != null ? due.row().place() : null;
         if (place != null) {
             headers.put(HeaderName.PLACE, place.text());
         }

@@ -108,7 +108,9 @@ public final class CommandFlow {
             return routeOrPark(record, at);
         }
         Due.Command wanted = new Due.Command(at, command.seq(), command.turn(), command.rowId(), record);
-        if (around.agenda().covers(wanted, isChange)) {
+        // An overdue row goes even if a higher turn of it waits: a failover may have lost that turn.
+        boolean isOverdue = isChange && command.act().equals("wake");
+        if (!isOverdue && around.agenda().covers(wanted, isChange)) {
             return Deed.NONE;
         }
         if (isAtOnce) {
@@ -163,7 +165,8 @@ public final class CommandFlow {
     private Deed retime(Decoded control, LaneEvent.Kind kind, long at) {
         return control.place()
                 .map(place -> Deed.settle(hear(control, kind, place, at)))
-                .orElseGet(() -> schedule(control, Carrier.of(control, at), at, true));
+                .orElseGet(() -> schedule(control, Carrier.of(control, at), at, true))
+.then(() -> around.past().finished().reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
     }
 
     /** A dead one is cancelled when its letter is discarded. */
@@ -184,11 +187,9 @@ public final class CommandFlow {
     }
 
     private Deed woken(Decoded control) {
-        Deed deed = retime(control, LaneEvent.Kind.WOKEN, 0);
-        return control.place()
-                .flatMap(at -> subscription.whereItStops(control, at))
-                .map(deed::and)
-                .orElse(deed);
+        Deed deed = retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control));
+        // A row without a place comes after all rows of its lane.
+        return subscription.whereItStops(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))).map(deed::and).orElse(deed);
     }
 
     /**

@@ -50,6 +50,7 @@ public final class SubscriptionFlow implements Attempts {
     private final Surroundings around;
     private final Parking parking;
     private final HaltedHeads operators;
+    private final LaneRepair repair;
     private final String redeliveryTopic;
 
     /**
@@ -62,6 +63,7 @@ public final class SubscriptionFlow implements Attempts {
         this.around = around;
         this.parking = parking;
         this.operators = new HaltedHeads(subscription, around, parking);
+        this.repair = new LaneRepair(around);
         this.redeliveryTopic = redeliveryTopic;
     }
 
@@ -138,6 +140,11 @@ public final class SubscriptionFlow implements Attempts {
         around.past().finished().add(subscription, row.source(), row.rowId(), turn);
     }
 
+    /** The table reports a row as overdue. */
+    void overdue(Decoded row) {
+        repair.checkHead(laneOf(row));
+    }
+
     /**
      * The table of a row runs it, or misses it, while its key stops here before it or at it: the one at which it stops is asked for, and
      * its executor's answer tells what stands in the table. So no key stands for ever because word of it was lost.
@@ -177,11 +184,12 @@ public final class SubscriptionFlow implements Attempts {
         return answer.place().or(() -> isOfEvents ? Optional.of(answer.seq()) : Optional.empty());
     }
 
-    /** A replay is an operator's word and not an answer; what is done cannot be replayed. */
+    /** A replay is an operator's word and not an answer; what is done cannot be replayed. A row on a lane has the lane's fence. */
     private boolean isOver(Decoded answer) {
         return answer.kind() != Kind.REPLAY
                 && answer.kind() != Kind.DONE
-                && around.past().finished().isOver(subscription, answer.source(), answer.rowId(), answer.turn());
+                && around.past().finished().isOver(subscription, answer.source(), answer.rowId(), answer.turn())
+                && placeOf(answer).map(at -> around.lanes().row(laneOf(answer), at)).isEmpty();
     }
 
     private Deed ofARowOnItsPlace(Decoded answer, Place place) {
@@ -191,7 +199,9 @@ public final class SubscriptionFlow implements Attempts {
         boolean isSaidAgain = answer.kind() == Kind.DEAD && stopsAtIt(answer, place);
         Change change = hear(answer, eventOf(answer, place));
         Heard heard = change.heard();
-        Deed deed = Deed.settle(change);
+        Deed deed = isOfEvents || answer.kind() == Kind.DONE
+                ? Deed.settle(change)
+                : Deed.settle(change).then(() -> repair.dropFormerPlace(laneOf(answer), answer));
         return switch (answer.kind()) {
             case DONE -> deed.then(() -> remember(answer));
             case FAILED ->
@@ -208,7 +218,7 @@ public final class SubscriptionFlow implements Attempts {
                 heard == Heard.STALE || isSaidAgain
                         ? deed
                         // What was said of it before may have been held up on its way, and its lane may be gone.
-                        : parked(letter(answer)).and(change).then(() -> over(answer, answer.turn() - 1));
+                        : parked(letter(answer)).and(change).then(deed.after()).then(() -> over(answer, answer.turn() - 1));
             default -> deed;
         };
     }
@@ -240,7 +250,7 @@ public final class SubscriptionFlow implements Attempts {
     /** A row that was never stamped has no place and stands on no lane. */
     private Deed ofARowWithoutPlace(Decoded answer) {
         return switch (answer.kind()) {
-            case EARLY -> again(answer);
+            case EARLY -> again(answer).then(() -> repair.dropFormerPlace(laneOf(answer), answer));
             case DEAD -> parked(letter(answer));
             case DONE -> Deed.NONE.then(() -> remember(answer));
             case REPLAY -> Deed.settle(hear(answer, eventOf(answer, answer.seq())));
@@ -300,7 +310,7 @@ public final class SubscriptionFlow implements Attempts {
     private long later(Decoded answer, long now) {
         return around.past().finished().wasLetGo(subscription, answer.source(), answer.rowId(), answer.turn())
                 ? now
-                : Instants.plus(now, answer.waitMillis());
+                : Instants.plus(now, LaneRepair.waitMillis(answer));
     }
 
     private LaneEvent dead(Decoded answer, Place place) {

@@ -59,10 +59,21 @@ public final class Finished {
     private void add(String row, int turn) {
         Entry before = byRow.get(row);
         if (before == null || before.turn() < turn) {
-            Entry entry = new Entry(next, row, turn);
-            remember(entry);
-            store.put(slot(entry.number()), value(entry));
+            write(row, turn);
         }
+    }
+
+    /** The table has a row at this turn. Later turns that were finished are lost in a failover, and will be used again. */
+    public void reopen(String subscription, String source, String rowId, int turn) {
+        if (isOver(subscription, source, rowId, turn + 1)) {
+            write(row(subscription, source, rowId), turn);
+        }
+    }
+
+    private void write(String row, int turn) {
+        Entry entry = new Entry(next, row, turn);
+        remember(entry);
+        store.put(slot(entry.number()), value(entry));
     }
 
     /** Whether a turn is from before its row was done. */

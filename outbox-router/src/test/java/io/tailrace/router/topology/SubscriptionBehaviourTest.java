@@ -109,7 +109,10 @@ class SubscriptionBehaviourTest {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "a", 1, "1:10", Map.of(WAIT, "3155760000000", PLACE, "1:10"));
             answer(rig, Kind.BEHIND, "b", 1, "1:11", Map.of(BEHIND, "a", PLACE, "1:11"));
-            rig.pass(Duration.ofDays(365));
+            rig.pass(Duration.ofMinutes(61));
+            assertThat(rig.ids(REDELIVERY)).as("its stamp is checked").containsExactly("a");
+            answer(rig, Kind.EARLY, "a", 1, "1:10", Map.of(WAIT, "3155760000000", PLACE, "1:10"));
+            rig.pass(Duration.ofHours(23));
             assertThat(rig.ids(REDELIVERY)).isEmpty();
 
             letGo(rig, "other", "a", 2, "1:10");
@@ -145,7 +148,7 @@ class SubscriptionBehaviourTest {
             assertThat(rig.read(REDELIVERY)).extracting(out -> out.text(TURN)).containsExactly("2");
 
             answer(rig, Kind.FAILED, "a", 3, "1:10", held);
-            rig.pass(Duration.ofDays(1));
+            rig.pass(Duration.ofMinutes(59));
             assertThat(rig.ids(REDELIVERY)).as("held anew").isEmpty();
         }
     }
