@@ -72,7 +72,8 @@ public record Assembly(
                 Past.over(past),
                 metrics,
                 clock,
-                new SplittableRandom(),
+                // Only for jitter. Seeded by the clock, so that a run on a simulated clock can be repeated.
+                new SplittableRandom(clock.millis()),
                 rules.door());
         Parking events = parking(Topics.EVENTS, decider::destinationOf);
         Parking commands = parking(Topics.COMMANDS, command -> Optional.of(topics.commands()));

@@ -131,6 +131,11 @@ final class LocalState {
                 LOG.debug("No changelog yet, and so no store that is older", notYet);
             }
         }
-        return Duration.ofMillis(kept == Long.MAX_VALUE ? DEFAULT_MILLIS : kept / 2);
+        return kept == Long.MAX_VALUE ? Duration.ofMillis(DEFAULT_MILLIS) : oldest(kept);
+    }
+
+    /** The same for a known {@code delete.retention.ms}. */
+    static Duration oldest(long tombstoneMillis) {
+        return Duration.ofMillis(tombstoneMillis / 2);
     }
 }

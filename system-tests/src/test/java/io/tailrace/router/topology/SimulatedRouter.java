@@ -21,7 +21,6 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.deadletter.LetterForm;
 import io.tailrace.router.decide.Decider;
-import io.tailrace.router.decide.Destinations;
 import io.tailrace.router.decide.LiveRoutes;
 import io.tailrace.router.decide.Routes;
 import io.tailrace.router.decode.Door;
@@ -64,6 +63,13 @@ public final class SimulatedRouter implements AutoCloseable {
     /** Of a changelog that says nothing else. */
     private static final long DEFAULT_TOMBSTONE_MILLIS = Duration.ofDays(1).toMillis();
 
+    private static final Topics TOPICS = new Topics(new Namespace("shop"));
+
+    private static final Pattern OF_SUBSCRIPTIONS = RouterTopology.retryOfSubscriptions(TOPICS);
+
+    /** No history reads them, and registering them is slow. */
+    private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry());
+
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
     /**
@@ -77,7 +83,13 @@ public final class SimulatedRouter implements AutoCloseable {
 
     /** A record that the router has read or written. */
     public record Sent(
-            String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {}
+            String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {
+
+        /** Whether this is an event on its destination topic. */
+        public boolean isDelivery() {
+            return topic.startsWith(TOPICS.defaultDestination("")) && !topic.endsWith(".dlq") && !topic.endsWith(".retry");
+        }
+    }
 
     /** The transaction was aborted; the router runs again, and what it was given comes again. */
     public static final class Died extends RuntimeException {
@@ -89,7 +101,8 @@ public final class SimulatedRouter implements AutoCloseable {
     }
 
     private final MutableClock clock;
-    private final Destinations destinations;
+    private final SimulatedBroker broker;
+    private final LiveRoutes routes = new LiveRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
     private final Path directory;
     private final StoreContents stores;
     private Setup setup;
@@ -98,16 +111,30 @@ public final class SimulatedRouter implements AutoCloseable {
     private StoreContents.@Nullable Directory old;
 
     /** @param directory of its own */
-    public SimulatedRouter(MutableClock clock, Destinations destinations, Path directory, Setup setup) {
+    public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, Setup setup) {
         this.clock = clock;
-        this.destinations = destinations;
+        this.broker = broker;
         this.directory = directory;
         this.stores = new StoreContents(clock::millis);
         this.setup = setup;
     }
 
     public static Topics topics() {
-        return new Topics(new Namespace("shop"));
+        return TOPICS;
+    }
+
+    /** Reloads the routes without a restart. */
+    public void reload(RoutesConfig next) {
+        routes.become(compile(next));
+    }
+
+    private static Routes compile(RoutesConfig config) {
+        List<String> problems = new ArrayList<>();
+        Routes compiled = Routes.compile(config, RETRY, TOPICS, List.of(), problems);
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException(problems.toString());
+        }
+        return compiled;
     }
 
     /** Takes the next record of a topic. */
@@ -136,6 +163,7 @@ public final class SimulatedRouter implements AutoCloseable {
     /** Ends it between two transactions; it begins anew when it is next asked, perhaps with another setup. */
     public void restart(Setup next) {
         close();
+        broker.routerRestarts();
         setup = next;
     }
 
@@ -156,13 +184,10 @@ public final class SimulatedRouter implements AutoCloseable {
             restart(setup);
             configure();
             long age = clock.millis() - left.at();
-            long oldest = number("state.cleanup.dir.max.age.ms", -1);
-            if (oldest < 0 || age <= oldest) {
-                stores.startOn(
-                        left,
-                        number(
-                                StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG),
-                                DEFAULT_TOMBSTONE_MILLIS));
+            long tombstones = number(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), DEFAULT_TOMBSTONE_MILLIS);
+            // Kafka Streams deletes an older directory and restores the stores from their changelogs.
+            if (age <= LocalState.oldest(tombstones).toMillis()) {
+                stores.startOn(left, tombstones);
             }
             old = null;
         }
@@ -206,6 +231,7 @@ public final class SimulatedRouter implements AutoCloseable {
                         "RecordTooLargeException: %d bytes for a changelog, max.request.size is %d"
                                 .formatted(stores.largestWrite(), most));
             }
+            broker.accept(sent);
             stores.commit();
             return sent;
         } catch (RuntimeException died) {
@@ -245,10 +271,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private TopologyTestDriver start() {
         configure();
         Topics topics = topics();
-        List<String> problems = new ArrayList<>();
-        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
-        LiveRoutes live = new LiveRoutes(Routes.compile(routes, RETRY, topics, List.of(), problems));
-        Decider decider = new Decider(live, destinations);
+        Decider decider = new Decider(routes, broker);
         RowRules rules = new RowRules(
                 new Door(setup.maxMessageBytes()),
                 new LaneLimits(setup.laneRows(), 1 << 30, 1_000),
@@ -259,7 +282,7 @@ public final class SimulatedRouter implements AutoCloseable {
                 List.of(SUBSCRIPTION),
                 decider,
                 rules,
-                new RouterMetrics(new SimpleMeterRegistry(), clock),
+                METRICS,
                 clock);
         return new TopologyTestDriver(RouterTopology.of(assembly, stores), settings, Instant.ofEpochMilli(0));
     }
@@ -288,8 +311,7 @@ public final class SimulatedRouter implements AutoCloseable {
             offsets.setAccessible(true);
             var byPartition = (Map<TopicPartition, AtomicLong>) offsets.get(running);
             // The topics of subscriptions are read by a pattern, and share its offsets.
-            Pattern ofSubscriptions = RouterTopology.retryOfSubscriptions(topics());
-            String source = ofSubscriptions.matcher(topic).matches() ? ofSubscriptions.pattern() : topic;
+            String source = OF_SUBSCRIPTIONS.matcher(topic).matches() ? OF_SUBSCRIPTIONS.pattern() : topic;
             return Objects.requireNonNull(byPartition.get(new TopicPartition(source, 0)), topic);
         } catch (ReflectiveOperationException changed) {
             throw new IllegalStateException("the test driver of this release keeps its offsets elsewhere", changed);

@@ -21,8 +21,6 @@ final class Application {
 
     private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
-    private static final String LARGE = "\"" + "x".repeat(150_000) + "\"";
-
     private static final String INSERT =
             "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, run_at, payload) VALUES (?, ?, ?, ?::timestamptz, ?::json)";
 
@@ -30,6 +28,7 @@ final class Application {
     private final Map<String, Row> rows = new LinkedHashMap<>();
     private final Map<UUID, Row> byId = new HashMap<>();
     private final Set<String> paused = new HashSet<>();
+    private boolean areEventsPaused;
 
     Application(World world) {
         this.world = world;
@@ -40,18 +39,18 @@ final class Application {
     }
 
     void insertLarge(String name, String key, Duration after) throws SQLException {
-        insert(name, key, after, "", LARGE);
+        insert(name, key, after, "", Raw.LARGE);
     }
 
     private void insert(String name, String key, Duration after, String script, String payload) throws SQLException {
-        Row row = add(name, UUID.randomUUID(), key, script);
+        Row row = add(name, Row.idOf(name), key, script);
         row.moved = !after.isZero();
         world.database().ask(world.now(), INSERT, row.id, "run-" + key, key, instant(after), payload);
         world.logged();
     }
 
     void publish(String name, String key, String topic, String script) throws SQLException {
-        UUID id = UUID.randomUUID();
+        UUID id = Row.idOf(name);
         Row row = add(name, id, key, "");
         if (topic.equals(Channel.HANDLED)) {
             Row handler = new Row(name + "-handled", id, key, script);
@@ -59,7 +58,7 @@ final class Application {
             rows.put(handler.name, handler);
             row.handler = handler;
         }
-        world.engine().commit(row.id.getLeastSignificantBits(), List.of(Raw.event(row, topic)));
+        world.engine().commit(List.of(Raw.event(row, topic)));
         row.topic = topic;
         world.committed();
     }
@@ -125,11 +124,32 @@ final class Application {
         world.database().ask(world.now(), "SELECT tailrace.pause_commands(?)", "run-" + key);
     }
 
+    /** Pauses or resumes all events of the subscription. */
+    void pauseEvents(boolean pauses) throws SQLException {
+        if (pauses == areEventsPaused) {
+            return;
+        }
+        areEventsPaused = pauses;
+        String call = pauses ? "SELECT tailrace.pause_events(?)" : "SELECT tailrace.resume_events(?)";
+        world.database().ask(world.now(), call, SimulatedRouter.SUBSCRIPTION);
+        if (!pauses) {
+            wakeHeld();
+        }
+    }
+
+    /** Executors do this every few seconds. An event that was held just now is left to the next call, so some time passes first. */
+    void wakeHeld() throws SQLException {
+        world.pass(Duration.ofSeconds(3));
+        world.database().ask(world.now(), "SELECT tailrace.wake_held(1000), tailrace.wake_held(?, 1000)", SimulatedRouter.SUBSCRIPTION);
+        world.logged();
+    }
+
     void resume(String key) throws SQLException {
         resumeName("run-" + key);
     }
 
     void resumeAll() throws SQLException {
+        pauseEvents(false);
         for (String name : List.copyOf(paused)) {
             resumeName(name);
         }
@@ -144,7 +164,7 @@ final class Application {
     }
 
     boolean isPaused(String name) {
-        return paused.contains(name);
+        return paused.contains(name) || (areEventsPaused && name.startsWith(Channel.HANDLED + "."));
     }
 
     /** Whether the key of such a command stops at its dead letter. */

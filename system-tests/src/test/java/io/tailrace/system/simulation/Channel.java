@@ -36,7 +36,8 @@ record Channel(String name, RowTable table, String source) {
 
     private static final Topics TOPICS = SimulatedRouter.topics();
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    /** In real time, so long that no machine is too slow for it. */
+    private static final Duration LIMIT = Duration.ofHours(1);
 
     static Channel ofCommands() {
         return new Channel(Topics.COMMANDS, new CommandTable(TableNames.DEFAULT, LIMIT), TOPICS.commands());

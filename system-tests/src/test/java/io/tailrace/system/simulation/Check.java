@@ -1,7 +1,9 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
 import io.tailrace.system.simulation.Violation.Promise;
 import java.util.ArrayList;
@@ -65,7 +67,7 @@ final class Check {
 
     /** The router has given a row up. */
     void buried(Row row, Reason reason) {
-        boolean isInnocent = row.failures == 0 && !row.key.startsWith("h");
+        boolean isInnocent = row.failures == 0 && !hasForgotten && !row.key.startsWith("h");
         if (isInnocent && reason == Reason.LANE_OVERFLOW) {
             throw new Violation(
                     Promise.NO_ATTEMPT_WITHOUT_FAILURE, "%s never failed and is dead: %s".formatted(row, reason));
@@ -74,7 +76,7 @@ final class Check {
 
     void letter(Sent letter) {
         Bytes key = letter.key();
-        String id = key == null ? "" : key.utf8();
+        String id = letter.topic() + " " + (key == null ? "" : key.utf8());
         if (letter.value() == null) {
             letters.remove(id);
         } else {
@@ -104,10 +106,17 @@ final class Check {
         return hasForgotten;
     }
 
+    /** Operators learn of a dead command by its dead letter. */
+    void hasLetter(Row command) {
+        if (!letters.containsKey(SimulatedRouter.topics().deadLetters(Topics.COMMANDS) + " " + command.id)) {
+            throw new Violation(Promise.DEAD_LETTER, command + " is dead and has no dead letter");
+        }
+    }
+
     /** The letter of an event, which goes with this. */
     @Nullable
     Sent takeLetter(Row event) {
-        return letters.remove(event.id.toString());
+        return letters.remove(SimulatedRouter.topics().deadLetters(event.channel()) + " " + event.id);
     }
 
     /**

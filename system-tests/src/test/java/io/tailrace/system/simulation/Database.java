@@ -28,11 +28,15 @@ final class Database {
         clock("now", "STABLE"),
         clock("statement_timestamp", "STABLE"),
         clock("transaction_timestamp", "STABLE"),
-        "CREATE TABLE sim.log (seq bigserial, xid bigint DEFAULT txid_current(), kind text, content json)",
+        "CREATE SEQUENCE sim.ids",
+        "CREATE OR REPLACE FUNCTION tailrace.new_id() RETURNS uuid LANGUAGE sql VOLATILE RETURN md5(nextval('sim.ids')::text)::uuid",
+        "CREATE UNLOGGED TABLE sim.log (seq bigserial, xid bigint DEFAULT txid_current(), kind text, content json)",
         """
-        CREATE FUNCTION sim.pg_logical_emit_message(boolean, text, text) RETURNS pg_lsn LANGUAGE sql VOLATILE AS $$
+        CREATE FUNCTION sim.pg_logical_emit_message(boolean, text, text) RETURNS pg_lsn LANGUAGE plpgsql VOLATILE AS $$
+        BEGIN
             INSERT INTO sim.log (kind, content) VALUES ('control', $3::json);
-            SELECT '0/0'::pg_lsn $$
+            RETURN '0/0';
+        END $$
         """,
         // Nobody does anything while a function waits: its time passes at once.
         """
@@ -82,22 +86,35 @@ final class Database {
         """
     };
 
+    /** Upkeep finds rows in their physical order, which depends on earlier histories: its messages are sorted by id. */
+    private static final String READ_LOG = """
+            WITH read AS (DELETE FROM sim.log RETURNING *)
+            SELECT * FROM read ORDER BY CASE WHEN content ->> 'act' = 'wake' THEN content ->> 'id' END, seq; COMMIT""";
+
+    private static final String CLEAR = """
+            DELETE FROM tailrace.internal_command; DELETE FROM tailrace.delivery; DELETE FROM tailrace.pause; DELETE FROM sim.log;
+            SELECT setval('sim.ids', 1)""";
+
+    /** Dead row versions slow down every statement. */
+    private static final int HISTORIES_PER_VACUUM = 50;
+
     /** One entry of the log. */
     record Logged(long seq, long xid, String kind, String content) {}
 
     private final Connection connection;
     private @Nullable Instant told;
+    private int cleared;
 
     /** @param connection of this alone */
     Database(Connection connection) throws SQLException {
         this.connection = connection;
-        execute("SET search_path = sim, pg_catalog, public", "SET synchronous_commit = off", "SET lock_timeout = '5s'");
+        execute("SET search_path = sim, pg_catalog, public", "SET synchronous_commit = off", "SET lock_timeout = '60s'", "SET plan_cache_mode = force_generic_plan", "SET jit = off");
         connection.setAutoCommit(false);
     }
 
     private static String clock(String name, String volatility) {
         return "CREATE FUNCTION sim." + name + "() RETURNS timestamptz LANGUAGE sql " + volatility
-                + " AS $$ SELECT current_setting('sim.now')::timestamptz $$";
+                + " RETURN current_setting('sim.now')::timestamptz";
     }
 
     /**
@@ -132,9 +149,13 @@ final class Database {
     /** Asks a function for one text, and commits. */
     @Nullable
     String ask(Instant now, String sql, Object... arguments) throws SQLException {
-        String answer = askOnly(now, sql, arguments);
-        connection.commit();
-        return answer;
+        return askOnly(now, sql + "; COMMIT", arguments);
+    }
+
+    /** Reads one text that does not depend on the time. */
+    @Nullable
+    String read(String sql) throws SQLException {
+        return ask(told == null ? Instant.EPOCH : told, sql);
     }
 
     /** The same, and the transaction goes on. */
@@ -152,17 +173,16 @@ final class Database {
     }
 
     /** What has committed since the last call, in order. */
-    List<Logged> log(Instant now) throws SQLException {
+    List<Logged> log() throws SQLException {
         List<Logged> entries = new ArrayList<>();
-        try (Statement statement = at(now).createStatement();
-                ResultSet rows = statement.executeQuery(
-                        "WITH read AS (DELETE FROM sim.log RETURNING *) SELECT * FROM read ORDER BY seq")) {
+        try (PreparedStatement statement = connection.prepareStatement(READ_LOG)) {
+            statement.execute();
+            ResultSet rows = statement.getResultSet();
             while (rows.next()) {
                 entries.add(new Logged(
                         rows.getLong("seq"), rows.getLong("xid"), rows.getString("kind"), rows.getString("content")));
             }
         }
-        connection.commit();
         return entries;
     }
 
@@ -171,12 +191,12 @@ final class Database {
     }
 
     void clear() throws SQLException {
-        execute(
-                "DELETE FROM tailrace.internal_command",
-                "DELETE FROM tailrace.delivery",
-                "DELETE FROM tailrace.pause",
-                "DELETE FROM sim.log");
-        connection.commit();
+        read(CLEAR);
+        if (++cleared % HISTORIES_PER_VACUUM == 0) {
+            connection.setAutoCommit(true);
+            execute("VACUUM (TRUNCATE false) tailrace.internal_command, tailrace.delivery, tailrace.pause, sim.log");
+            connection.setAutoCommit(false);
+        }
     }
 
     private void execute(String... statements) throws SQLException {

@@ -21,7 +21,8 @@ final class Engine {
     private int published;
 
     /** A transaction has committed. Its rows share an LSN, as those of one statement do. */
-    void commit(long xid, List<Sent> records) {
+    void commit(List<Sent> records) {
+        long xid = lastCommit;
         long lsn = lastCommit + LSN_STEP;
         long commit = lsn + LSN_STEP;
         records.forEach(record -> log.add(new Entry(xid, lsn, lastCommit, commit, record)));

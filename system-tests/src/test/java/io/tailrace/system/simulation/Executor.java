@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ final class Executor {
         this.world = world;
         this.channel = channel;
         this.table = channel.table();
-        this.open = Map.of(channel.source(), new ArrayList<>(), channel.redelivery(), new ArrayList<>());
+        this.open = new TreeMap<>(Map.of(channel.source(), new ArrayList<>(), channel.redelivery(), new ArrayList<>()));
     }
 
     private Row row(UUID id) {

@@ -3,7 +3,7 @@ package io.tailrace.system.simulation;
 import io.tailrace.system.simulation.Violation.Promise;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +24,10 @@ final class Healing {
 
     private static final Duration GRACE = Duration.ofDays(2);
 
+    private static final String PENDING = """
+            SELECT id, status, run_at <> 'infinity', extract(epoch FROM run_at) FROM tailrace.internal_command
+            WHERE status IN ('PENDING', 'DEAD') ORDER BY id; COMMIT""";
+
     private record Pending(
             Row row, boolean isDead, @Nullable Instant due) {
         @Override
@@ -33,13 +37,16 @@ final class Healing {
     }
 
     private final World world;
+    private List<Pending> lastRead = List.of();
+    private int readAt = -1;
 
     Healing(World world) {
         this.world = world;
     }
 
     void heal() throws SQLException {
-        world.allUp();
+        world.broker().heal();
+        world.routing().heal();
         world.setClock(Duration.ZERO);
         world.application().resumeAll();
         world.settle();
@@ -63,18 +70,19 @@ final class Healing {
     }
 
     private void finishWhatIsDue() throws SQLException {
-        Instant limit = world.now().plus(LONGEST);
+        Instant start = world.now();
         Instant upkeep = world.now().plus(UPKEEP);
         Duration step = Duration.ofSeconds(10);
         for (List<Pending> due = due(); !due.isEmpty(); due = due()) {
-            if (world.now().isAfter(limit)) {
+            if (world.now().isAfter(start.plus(limit(due)))) {
                 throw new Violation(
-                        Promise.DONE_IN_TIME, "still not done, %s after the last fault: %s".formatted(LONGEST, due));
+                        Promise.DONE_IN_TIME, "still not done, %s after the last fault: %s".formatted(limit(due), due));
             }
             for (Pending each : due) {
                 if (each.row().isEvent()) {
                     world.replay(each.row());
                 } else if (each.isDead()) {
+                    world.check().hasLetter(each.row());
                     world.application().requeue(each.row().name);
                 }
             }
@@ -89,6 +97,12 @@ final class Healing {
                 upkeep = world.now().plus(UPKEEP);
             }
         }
+    }
+
+    /** Upkeep cannot find an event whose first stamp is lost. Its lane asks again within a day. */
+    private Duration limit(List<Pending> due) {
+        boolean onlyEvents = due.stream().allMatch(each -> each.row().isEvent());
+        return onlyEvents && world.check().hasForgotten() ? LONGEST.plusDays(1) : LONGEST;
     }
 
     /** Rows that should be done by now. */
@@ -120,16 +134,23 @@ final class Healing {
     }
 
     private List<Pending> pending() throws SQLException {
+        if (readAt != world.commits()) {
+            readAt = world.commits();
+            lastRead = read();
+        }
+        return lastRead;
+    }
+
+    private List<Pending> read() throws SQLException {
         boolean hasCommands = world.application().rows().stream()
                 .anyMatch(row -> !row.isEvent() && row.effects == 0 && !row.cancelled);
         if (!hasCommands) {
             return List.of();
         }
         List<Pending> pending = new ArrayList<>();
-        try (Statement statement = world.database().at(world.now()).createStatement();
-                ResultSet rows =
-                        statement.executeQuery("SELECT id, status, run_at <> 'infinity', extract(epoch FROM run_at)"
-                                + " FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD') ORDER BY id")) {
+        try (PreparedStatement statement = world.database().at(world.now()).prepareStatement(PENDING)) {
+            statement.execute();
+            ResultSet rows = statement.getResultSet();
             while (rows.next()) {
                 Instant due =
                         rows.getBoolean(3) ? Instant.ofEpochMilli((long) Math.ceil(rows.getDouble(4) * 1000)) : null;
@@ -139,14 +160,13 @@ final class Healing {
                         due));
             }
         }
-        world.database().at(world.now()).commit();
         return pending;
     }
 
     /** Every row is done: what still stands in a store stands there for nobody. */
     private void empty() throws SQLException {
         Instant limit = world.now().plus(GRACE);
-        while (!world.check().hasForgotten() && !world.router().waiting().isEmpty()) {
+        while (!world.router().waiting().isEmpty()) {
             if (world.now().isAfter(limit)) {
                 throw new Violation(
                         Promise.NOTHING_LEFT,

@@ -5,7 +5,7 @@ import io.tailrace.system.simulation.Step.Execute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -25,15 +25,16 @@ final class Histories {
             Duration.ofDays(2),
             Duration.ofDays(30));
 
-    private static final String[] SCRIPTS = {"", "", "F", "FF", "U", "UU", "R", "FFF"};
+    /** What follows a dot happens when a failover has lost the run that went well. */
+    private static final String[] SCRIPTS = {"", "", "F", "FF", "U", "UU", "R", "FFF", "F.F", "U.R", "RF"};
 
     private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
-    private final Random random;
+    private final SplittableRandom random;
     private int rows;
 
     private Histories(long seed) {
-        this.random = new Random(seed);
+        this.random = new SplittableRandom(seed);
     }
 
     static History of(long seed) {
@@ -76,6 +77,9 @@ final class Histories {
                 Step.RestartRouter::new,
                 () -> random.nextBoolean() ? new Step.Leave() : new Step.ComeBack(any(TIMES.toArray(Duration[]::new))),
                 Step.Lower::new,
+                () -> random.nextBoolean() ? new Step.PauseEvents() : new Step.ResumeEvents(),
+                () -> random.nextInt(3) == 0 ? new Step.Forbid(topic()) : new Step.Refuse("r" + (rows + random.nextInt(2))),
+                () -> new Step.Reroute(any(new String[] {"a", "b"}), any(new String[] {"a", "b", "d", ""})),
                 () -> new Execute(1 + random.nextInt(3), any(Execute.End.values())),
                 () -> new Step.Failover(1 + random.nextInt(6)),
                 () -> new Step.SetClock(any(new Duration[] {Duration.ZERO, Duration.ofHours(9), Duration.ofHours(-9)})),

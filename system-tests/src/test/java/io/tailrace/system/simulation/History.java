@@ -30,15 +30,8 @@ record History(int laneRows, boolean atLeastOnce, List<Step> steps) {
         return new History(laneRows, atLeastOnce, others);
     }
 
-    /** @param kinds names of steps that are left out */
-    History without(Set<String> kinds) {
-        return with(steps.stream()
-                .filter(step -> !kinds.contains(step.getClass().getSimpleName()))
-                .toList());
-    }
-
-    boolean has(Class<? extends Step> kind) {
-        return steps.stream().anyMatch(kind::isInstance);
+    long count(Class<? extends Step> kind) {
+        return steps.stream().filter(kind::isInstance).count();
     }
 
     /** Reads {@link #toString()}. */

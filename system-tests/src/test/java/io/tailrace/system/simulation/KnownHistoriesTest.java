@@ -88,6 +88,79 @@ class KnownHistoriesTest {
                     Work
                     Failover 6
                     """),
+            Map.entry("a failover that loses a pause stamp", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S FFF
+                    Pause k1
+                    Work
+                    Failover 4
+                    """),
+            Map.entry("a failover that loses the stamp that stopped a key", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S RF
+                    Work
+                    Failover 1
+                    """),
+            Map.entry("a failover that loses failures and the completion", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S FF.FF
+                    Work
+                    Pass PT1M
+                    Work
+                    Pass PT1M
+                    Work
+                    Failover 3
+                    """),
+            Map.entry("a failover that loses the pause stamp of an event", """
+                    lanes 1000 exactly-once
+                    PauseEvents
+                    Event r1 k1 c -
+                    Work
+                    Failover 1
+                    """),
+            Map.entry("a router that comes back after its tombstones are gone", """
+                    lanes 1000 exactly-once
+                    Down a
+                    Event r1 k1 a -
+                    Work
+                    Leave
+                    Up a
+                    Pass PT20M
+                    ComeBack PT720H
+                    """),
+            Map.entry("a refused event in a batch, and routes that change while events wait", """
+                    lanes 1000 exactly-once
+                    Down a
+                    Event r1 k1 a -
+                    Event r2 k1 a -
+                    Event r3 h1 b -
+                    Refuse r2
+                    Forbid b
+                    Work
+                    Reroute a d
+                    Reroute b -
+                    Pass PT1M
+                    Work
+                    """),
+            Map.entry("a command that is put off after a failover has lost its place", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S FF
+                    Work
+                    Failover 3
+                    Reschedule r1 PT720H
+                    Command r2 k1 PT0S UU
+                    """),
+            Map.entry("the same command, when it is then to run at once", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S FF
+                    Work
+                    Failover 3
+                    Reschedule r1 PT720H
+                    Work
+                    Pass PT1M
+                    Work
+                    RunNow r1
+                    """),
             Map.entry("a command that waits behind another one and is put off", """
                     lanes 1000 exactly-once
                     Command r1 k2 PT0S UU

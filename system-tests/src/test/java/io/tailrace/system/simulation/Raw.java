@@ -26,6 +26,11 @@ final class Raw {
 
     private static final Bytes PAYLOAD = Bytes.utf8("{}");
 
+    /** Stands for a large payload in the table, where its size only costs time. */
+    static final String LARGE = "\"large\"";
+
+    private static final Bytes LARGE_PAYLOAD = Bytes.utf8("\"" + "x".repeat(150_000) + "\"");
+
     private Raw() {}
 
     static Sent event(Row row, String topic) {
@@ -54,7 +59,7 @@ final class Raw {
                 .put(HeaderName.NOT_BEFORE, row.get("runAt").asLong());
         if (!isControl) {
             JsonNode payload = row.get("payload");
-            Bytes value = payload.isNull() ? PAYLOAD : Bytes.utf8(payload.toString());
+            Bytes value = payload.toString().equals(LARGE) ? LARGE_PAYLOAD : PAYLOAD;
             return new Sent(
                     TOPICS.rawCommands(),
                     Bytes.utf8(key),
@@ -63,6 +68,7 @@ final class Raw {
         }
         headers.put(HeaderName.CONTROL, row.get("act").asText())
                 .put(HeaderName.TURN, row.get("turn").asLong());
+        headers.putIfPresent(HeaderName.SUBSCRIPTION, row.path("subscription").textValue());
         if (!row.get("place").isNull()) {
             headers.put(
                     HeaderName.PLACE, Place.unpacked(row.get("place").asLong()).text());

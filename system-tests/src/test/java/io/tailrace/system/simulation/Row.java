@@ -1,5 +1,8 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.name.Topics;
+import io.tailrace.router.topology.SimulatedRouter;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +52,21 @@ final class Row {
 
     boolean isEvent() {
         return !topic.isEmpty();
+    }
+
+    /** Whose dead letter this event would be: the subscription's or the router's. */
+    String channel() {
+        return topic.equals(SimulatedRouter.SUBSCRIPTION) ? topic : Topics.EVENTS;
+    }
+
+    /** Whether its effect is a commit of the database. */
+    boolean isExecuted() {
+        return !isEvent() || topic.equals(SimulatedRouter.SUBSCRIPTION);
+    }
+
+    /** The same in every run: ids decide the order of rows that are due together. */
+    static UUID idOf(String name) {
+        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
     }
 
     /** What the handler of a subscription makes of this event. */

@@ -1,43 +1,61 @@
 package io.tailrace.system.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
-/**
- * Random histories, as many as the time allows. {@code -Dsimulation.seed=N} begins with another one, {@code -Dsimulation.time=PT3H} goes on
- * for longer, {@code -Dsimulation.without=} leaves no steps out.
- */
+/** Plays generated histories. {@code -Dsimulation.seed=N} sets the first seed. */
 @RealParts
 class SimulationTest {
 
-    private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 1_500);
 
-    private static final Duration TIME = Duration.parse(System.getProperty("simulation.time", "PT40S"));
+    private static final Duration TIME = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 
-    /** Steps that still lead to broken promises: what else goes wrong is to be seen all the same. */
-    private static final Set<String> WITHOUT =
-            Set.of(System.getProperty("simulation.without", "Failover,ComeBack").split(",", -1));
-
+    /** The same histories with the same results in each build. */
     @Test
-    void noHistoryBreaksAPromise(Stack stack) throws Exception {
-        long end = System.nanoTime() + TIME.toNanos();
-        long seed = FIRST_SEED;
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void fixedHistoriesBreakNoPromise(Stack stack) throws Exception {
+        long first = Long.getLong("simulation.seed", 1);
         try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
-            for (; System.nanoTime() - end < 0; seed++) {
-                History history = Histories.of(seed).without(WITHOUT);
-                Violation broken = player.play(history);
-                if (broken != null) {
-                    History shortest = player.shortest(history, broken.promise());
-                    fail("-Dsimulation.seed=%d: %s%nThe shortest history:%n%s", seed, broken.getMessage(), shortest);
-                }
+            for (int i = 0; i < HISTORIES; i++) {
+                play(player, first + i);
             }
         }
-        assertThat(seed).as("histories were played").isGreaterThan(FIRST_SEED);
+    }
+
+    @Test
+    @Tag("long")
+    @Timeout(value = 30, unit = TimeUnit.DAYS)
+    void randomHistoriesBreakNoPromise(Stack stack) throws Exception {
+        long seed = Long.getLong("simulation.seed", new SplittableRandom().nextLong(Long.MAX_VALUE / 2));
+        try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
+            long end = System.nanoTime() + TIME.toNanos();
+            do {
+                play(player, seed++);
+            } while (System.nanoTime() - end < 0);
+        }
+    }
+
+    private static void play(Player player, long seed) throws SQLException {
+        History history = Histories.of(seed);
+        Violation broken;
+        try {
+            broken = player.play(history);
+        } catch (SQLException | RuntimeException unexpected) {
+            throw new AssertionError("-Dsimulation.seed=%d:%n%s".formatted(seed, history), unexpected);
+        }
+        if (broken != null) {
+            History shortest = player.shortest(history, broken.promise());
+            fail("-Dsimulation.seed=%d: %s%nThe shortest history:%n%s", seed, broken.getMessage(), shortest);
+        }
     }
 }

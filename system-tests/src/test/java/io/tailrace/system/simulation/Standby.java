@@ -12,33 +12,36 @@ import java.util.Map;
  */
 final class Standby {
 
-    private static final String COPY = "SELECT coalesce(json_agg(c), '[]') FROM tailrace.internal_command c";
+    private static final String COPY = """
+            SELECT json_build_array((SELECT coalesce(json_agg(c), '[]') FROM tailrace.internal_command c),
+                (SELECT coalesce(json_agg(d), '[]') FROM tailrace.delivery d))""";
 
-    private static final String[] TAKE_OVER = {
-        "SET LOCAL session_replication_role = replica",
-        "DELETE FROM tailrace.internal_command",
-        "INSERT INTO tailrace.internal_command SELECT * FROM json_populate_recordset(NULL::tailrace.internal_command, ?::json)"
-    };
+    private static final String TAKE_OVER = """
+            DELETE FROM tailrace.internal_command;
+            DELETE FROM tailrace.delivery;
+            INSERT INTO tailrace.internal_command SELECT * FROM json_populate_recordset(NULL::tailrace.internal_command, ?::json -> 0);
+            INSERT INTO tailrace.delivery SELECT * FROM json_populate_recordset(NULL::tailrace.delivery, ?::json -> 1);
+            DELETE FROM sim.log""";
 
-    private record Known(int effects, boolean cancelled) {}
+    private record Known(int effects, int failures, boolean cancelled) {}
 
     private record Commit(int logged, String table, Map<Row, Known> rows, List<Row> done, Things.State things) {}
 
     private final World world;
-    private final boolean isThere;
+    private long failovers;
     private final List<Commit> commits = new ArrayList<>();
 
-    /** @param isThere whether anybody will need it */
-    Standby(World world, boolean isThere) {
+    /** @param failovers in the history; after the last one nothing is copied */
+    Standby(World world, long failovers) {
         this.world = world;
-        this.isThere = isThere;
+        this.failovers = failovers;
     }
 
     void follow() throws SQLException {
-        if (isThere) {
+        if (failovers > 0) {
             Map<Row, Known> rows = new HashMap<>();
-            world.application().rows().forEach(row -> rows.put(row, new Known(row.effects, row.cancelled)));
-            String table = String.valueOf(world.observer().ask(world.now(), COPY));
+            world.application().rows().forEach(row -> rows.put(row, new Known(row.effects, row.failures, row.cancelled)));
+            String table = String.valueOf(world.observer().read(COPY));
             commits.add(new Commit(
                     world.engine().written(),
                     table,
@@ -48,7 +51,13 @@ final class Standby {
         }
     }
 
+    /** The next commit is never lost. Tailrace cannot repeat an event whose completion is lost: its offset is committed. */
+    void catchUp() {
+        commits.clear();
+    }
+
     void takeOver(int lostCommits) throws SQLException {
+        failovers--;
         int at = commits.size() - 1;
         for (int lost = 0;
                 lost < lostCommits
@@ -62,19 +71,19 @@ final class Standby {
         }
         Commit last = commits.get(at);
         commits.subList(at + 1, commits.size()).clear();
-        world.database().askOnly(world.now(), TAKE_OVER[0]);
-        world.database().askOnly(world.now(), TAKE_OVER[1]);
-        world.database().ask(world.now(), TAKE_OVER[2], last.table());
+        world.database().ask(world.now(), TAKE_OVER, last.table(), last.table());
         world.engine().lose(last.logged());
         world.check().goBack(last.done());
         world.things().goBack(last.things());
         world.application().keepOnly(last.rows().keySet());
         last.rows().forEach((row, known) -> {
-            if (!row.isEvent()) {
+            if (row.isExecuted()) {
                 row.effects = known.effects();
                 row.cancelled = known.cancelled();
+                row.failures = known.failures();
                 row.moved = true;
             }
         });
+        world.application().wakeHeld();
     }
 }

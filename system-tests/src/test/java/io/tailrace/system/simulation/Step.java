@@ -100,6 +100,22 @@ sealed interface Step {
         }
     }
 
+    /** An operator pauses the subscription. */
+    record PauseEvents() implements Step {
+        @Override
+        public void in(World world) throws SQLException {
+            world.application().pauseEvents(true);
+        }
+    }
+
+    /** An operator resumes the subscription. */
+    record ResumeEvents() implements Step {
+        @Override
+        public void in(World world) throws SQLException {
+            world.application().pauseEvents(false);
+        }
+    }
+
     /** The application changes a thing and schedules, under one {@code dedup_key}, the command that copies it. */
     record Change(String thing, Moment commits) implements Step {
 
@@ -207,7 +223,7 @@ sealed interface Step {
     record Failover(int lostCommits) implements Step {
         @Override
         public void in(World world) throws SQLException {
-            world.failOver(lostCommits);
+            world.standby().takeOver(lostCommits);
         }
     }
 
@@ -230,14 +246,38 @@ sealed interface Step {
     record Down(String topic) implements Step {
         @Override
         public void in(World world) {
-            world.down(topic);
+            world.broker().down(Routing.topic(topic));
+        }
+    }
+
+    /** A topic looks writable and refuses every record, until {@link Up}. */
+    record Forbid(String topic) implements Step {
+        @Override
+        public void in(World world) {
+            world.broker().forbid(Routing.topic(topic));
+        }
+    }
+
+    /** The broker refuses this event as invalid. The event may be inserted later. */
+    record Refuse(String row) implements Step {
+        @Override
+        public void in(World world) {
+            world.broker().refuse(Row.idOf(row).toString());
+        }
+    }
+
+    /** The routes are reloaded: the events of a topic go to another one, or have no route if that is empty. */
+    record Reroute(String topic, String to) implements Step {
+        @Override
+        public void in(World world) {
+            world.routing().change(topic, to);
         }
     }
 
     record Up(String topic) implements Step {
         @Override
         public void in(World world) {
-            world.up(topic);
+            world.broker().up(Routing.topic(topic));
         }
     }
 }

@@ -34,6 +34,7 @@ final class Things {
     private final Set<String> changeDuringRun = new HashSet<>();
     private final List<String> again = new ArrayList<>();
     private int scheduled;
+    private int calls;
 
     Things(World world, Database other) {
         this.world = world;
@@ -45,7 +46,7 @@ final class Things {
             changeDuringRun.add(thing);
             return;
         }
-        UUID id = UUID.randomUUID();
+        UUID id = Row.idOf("call-" + ++calls);
         String outcome = other.askOnly(world.now(), SCHEDULE, thing, KEY + thing, id);
         other.tellTime();
         if ("SCHEDULED".equals(outcome)) {

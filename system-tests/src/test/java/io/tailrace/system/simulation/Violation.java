@@ -10,6 +10,8 @@ final class Violation extends RuntimeException {
         DONE_IN_TIME,
         DONE_ONCE,
         IN_ORDER,
+        ROUTED,
+        DEAD_LETTER,
         NO_ATTEMPT_WITHOUT_FAILURE,
         ROUTER_GOES_ON,
         NOTHING_LEFT

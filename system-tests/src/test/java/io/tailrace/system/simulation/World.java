@@ -7,7 +7,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.operations.sweep.OverdueRows;
-import io.tailrace.router.decide.Destination;
+import io.tailrace.router.topology.SimulatedBroker;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.Died;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
@@ -79,7 +79,7 @@ final class World implements AutoCloseable {
 
     private final MutableClock truth = MutableClock.at(START);
     private final MutableClock clockOfRouter = MutableClock.at(START);
-    private final Set<String> down = new HashSet<>();
+    private final SimulatedBroker broker = new SimulatedBroker(truth::millis);
     private final Map<String, Input> inputs = new HashMap<>();
     private final List<String> inputOrder = List.of(
             TOPICS.rawEvents(),
@@ -96,7 +96,10 @@ final class World implements AutoCloseable {
     private final Application application;
     private final Things things;
     private final Standby standby;
+    private final Routing routing;
     private int deaths;
+    private int replays;
+    private int commits;
 
     /**
      * An empty one.
@@ -108,13 +111,14 @@ final class World implements AutoCloseable {
         this.sessions = sessions;
         this.router = new SimulatedRouter(
                 clockOfRouter,
-                this::destination,
+                broker,
                 directory,
                 new Setup(history.laneRows(), MAX_MESSAGE_BYTES, history.atLeastOnce()));
+        this.routing = new Routing(router);
         this.check = new Check(history.atLeastOnce());
         this.application = new Application(this);
         this.things = new Things(this, sessions.meanwhile());
-        this.standby = new Standby(this, history.has(Step.Failover.class));
+        this.standby = new Standby(this, history.count(Step.Failover.class));
         inputOrder.forEach(topic -> inputs.put(topic, new Input()));
     }
 
@@ -159,25 +163,30 @@ final class World implements AutoCloseable {
     void logged() throws SQLException {
         Map<Long, List<Sent>> byTransaction = new LinkedHashMap<>();
         observer()
-                .log(now())
+                .log()
                 .forEach(entry -> byTransaction
                         .computeIfAbsent(entry.xid(), xid -> new ArrayList<>())
                         .add(Raw.command(entry)));
-        byTransaction.forEach(engine::commit);
+        byTransaction.values().forEach(engine::commit);
         committed();
     }
 
     void committed() throws SQLException {
+        commits++;
         standby.follow();
+    }
+
+    /** Changes whenever the tables may have changed. */
+    int commits() {
+        return commits;
     }
 
     void done(Row row) {
         check.done(row);
         things.done(row);
-    }
-
-    void failOver(int lostCommits) throws SQLException {
-        standby.takeOver(lostCommits);
+        if (row.isEvent()) {
+            standby.catchUp();
+        }
     }
 
     int publish(int rows, int lost) {
@@ -251,7 +260,7 @@ final class World implements AutoCloseable {
         return done;
     }
 
-    /** An operator replays a dead letter of the subscription, if there is one. */
+    /** An operator replays a dead letter of the router or the subscription, if there is one. */
     void replay(Row event) {
         Sent letter = check.takeLetter(event);
         if (letter != null) {
@@ -263,10 +272,10 @@ final class World implements AutoCloseable {
                     .remove(HeaderName.NOT_BEFORE)
                     .remove(HeaderName.WAIT)
                     .remove(HeaderName.ERROR_STACK)
-                    .put(HeaderName.REPLAY_ID, "simulated")
+                    .put(HeaderName.REPLAY_ID, "replay-" + ++replays)
                     .put(HeaderName.REPLAY_COUNT, 1)
                     .build();
-            write(new Sent(TOPICS.retry(SimulatedRouter.SUBSCRIPTION), Bytes.utf8(event.key), letter.value(), headers));
+            write(new Sent(TOPICS.retry(event.channel()), Bytes.utf8(event.key), letter.value(), headers));
         }
     }
 
@@ -281,8 +290,8 @@ final class World implements AutoCloseable {
         } else if (sent.topic().endsWith(".dlq")) {
             check.letter(sent);
         } else {
-            if (sent.topic().startsWith(TOPICS.defaultDestination(""))
-                    && !sent.topic().endsWith(".redelivery")) {
+            if (sent.isDelivery()) {
+                routing.check(application.row(sent), sent.topic());
                 check.delivered(application.row(sent));
             }
             executors.stream().filter(each -> each.reads(sent.topic())).forEach(each -> each.send(sent));
@@ -328,22 +337,16 @@ final class World implements AutoCloseable {
         }
     }
 
-    void down(String topic) {
-        down.add(TOPICS.defaultDestination(topic));
+    SimulatedBroker broker() {
+        return broker;
     }
 
-    void up(String topic) {
-        down.remove(TOPICS.defaultDestination(topic));
+    Routing routing() {
+        return routing;
     }
 
-    void allUp() {
-        down.clear();
-    }
-
-    private Destination destination(String topic) {
-        return down.contains(topic)
-                ? Destination.down(Destination.State.UNAVAILABLE, "as the history wants it")
-                : Destination.writable(1 << 20);
+    Standby standby() {
+        return standby;
     }
 
     @Override

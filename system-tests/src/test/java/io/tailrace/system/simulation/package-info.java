@@ -13,7 +13,8 @@
  *
  * {@link io.tailrace.system.simulation.Step} lists them: what applications and operators do, how far each part comes, crashes between and within
  * transactions, an old state directory that is used again, a failover that loses the last commits, clocks that are set, limits that are lowered, destinations
- * that are down. {@link io.tailrace.system.simulation.Histories} draws them by a seed; each history takes only some kinds.
+ * that are down, records that a broker refuses, routes that are reloaded.
+ * {@link io.tailrace.system.simulation.Histories} draws them by a seed; each history takes only some kinds.
  *
  * <h2>Model</h2>
  *
@@ -25,8 +26,8 @@
  * Each history ends in {@link io.tailrace.system.simulation.Healing}: all faults are over, dead rows are requeued, and time goes on. Then
  *
  * <ul>
- *   <li>every row that is due is done, four hours after the last fault at the latest: nothing lost, no key stuck;
- *   <li>no row is done twice;
+ *   <li>every row that is due is done, four hours after the last fault at the latest: nothing lost, no key stuck. After a failover an event may take a day more;
+ *   <li>no row is done twice, every event follows the routes in force, and every dead command has a dead letter;
  *   <li>rows of one key that nobody has moved are done in the order in which they committed;
  *   <li>a row has used no more attempts than its own failures, and none is dead that never failed;
  *   <li>the router has not died of the same record again and again;
@@ -36,10 +37,13 @@
  * <h2>When a history fails</h2>
  *
  * {@link io.tailrace.system.simulation.SimulationTest} prints its seed and the shortest history that breaks the same promise, as text. That text is a test:
- * {@link io.tailrace.system.simulation.KnownHistoriesTest} keeps those that were found. For hours:
+ * {@link io.tailrace.system.simulation.KnownHistoriesTest} keeps those that were found.
+ *
+ * <p>Each build plays the same seeds, and a seed always has the same result: ids, jitter and clocks depend on the history alone. The profile
+ * {@code long} also plays random seeds:
  *
  * <pre>
- * mvn verify -pl system-tests -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dsimulation.time=PT3H -Dsimulation.seed=1000000
+ * mvn test -Plong -pl system-tests -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dsimulation.time=PT3H
  * </pre>
  */
 @NullMarked
