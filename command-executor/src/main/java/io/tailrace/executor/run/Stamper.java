@@ -130,7 +130,7 @@ public final class Stamper {
                             row.progress().turn(),
                             asOf));
         }
-        if (head.record().row().event() == null && hasLeftItsPlace(row, head.record())) {
+        if (Answers.hasLeftItsPlace(head.record(), row)) {
             return leftItsLane(connection, head);
         }
         Place place = Objects.requireNonNullElse(
@@ -142,12 +142,6 @@ public final class Stamper {
             replies.send(head, ofItsLane(Answers.repeated(head.record(), claim), row.name()), asOf);
             followers.answer(head.record().row().id(), asOf);
         });
-    }
-
-    /** A rescheduled command gives its place up; when it is due again it may wait at another one. */
-    private static boolean hasLeftItsPlace(CommandRow row, DueRecord record) {
-        Place place = row.progress().place();
-        return place == null || record.released() && !place.equals(record.row().place());
     }
 
     /**

@@ -99,6 +99,16 @@ public final class Answers {
         return answer(due, null, Kind.DONE, headers);
     }
 
+    /**
+     * Whether a command no longer waits where its record says: it was rescheduled, and may wait at another place by now. A record at turn 0 is
+     * from no lane; with it the router asks where the command waits.
+     */
+    public static boolean hasLeftItsPlace(DueRecord due, CommandRow row) {
+        Place place = row.progress().place();
+        boolean isFromLane = due.released() && due.row().turn() > 0;
+        return due.row().event() == null && (place == null || (isFromLane && !place.equals(due.row().place())));
+    }
+
     /** A released row was put off since. Done at the turn of the record, and not at that of the row: what comes of it later is news. */
     public static Answer left(DueRecord due) {
         Headers.Builder headers = fresh(due, Kind.DONE)

@@ -111,6 +111,13 @@ class AnswersTest {
         assertThat(Answers.done(asked, row).headers().text(HeaderName.CE_TYPE)).contains("ship");
     }
 
+    @Test
+    void aCommandThatTheRouterAsksForKeepsItsPlace() {
+        Headers none = Headers.builder().build();
+        assertThat(Answers.hasLeftItsPlace(due(null, none, 0, new Place(0, 0)), row(null, null))).isFalse();
+        assertThat(Answers.hasLeftItsPlace(due(null, none, 1, new Place(1, 4)), row(null, null))).isTrue();
+    }
+
     private static Answer dead(DueRecord due, CommandRow row) {
         Stamp stamp = new Stamp(ID, 3, 1, new Place(1, 5), 0, null, 1L, 2L);
         return Answers.dead(due, row, stamp, Reason.REJECTED, ErrorTrail.of("Failure", "no"));
@@ -126,6 +133,10 @@ class AnswersTest {
     }
 
     private static DueRecord due(@Nullable String payload, Headers headers, int turn) {
+        return due(payload, headers, turn, new Place(1, 5));
+    }
+
+    private static DueRecord due(@Nullable String payload, Headers headers, int turn, Place place) {
         return new DueRecord(
                 new TopicPartition("ns.commands.redelivery", 0),
                 0,
@@ -133,7 +144,7 @@ class AnswersTest {
                 payload == null ? null : Bytes.utf8(payload),
                 headers,
                 true,
-                new ClaimRequest(ID, "ns/shop", "o-1", new Place(1, 5), turn, OptionalLong.empty(), false));
+                new ClaimRequest(ID, "ns/shop", "o-1", place, turn, OptionalLong.empty(), false));
     }
 
     private static CommandRow row(@Nullable String payload, @Nullable String headers) {

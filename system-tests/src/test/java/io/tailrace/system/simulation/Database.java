@@ -135,7 +135,10 @@ final class Database {
     Connection at(Instant now) throws SQLException {
         if (!now.equals(told)) {
             // One round trip; the setting is the session's, not the transaction's.
-            execute("SET sim.now = '" + now + "'; COMMIT");
+            try (PreparedStatement statement = connection.prepareStatement("SELECT set_config('sim.now', ?, false); COMMIT")) {
+                statement.setString(1, now.toString());
+                statement.execute();
+            }
             told = now;
         }
         return connection;

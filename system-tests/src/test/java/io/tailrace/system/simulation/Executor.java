@@ -185,10 +185,7 @@ final class Executor {
                     row.progress().turn(),
                     halts);
         }
-        Place waitsAt = row.progress().place();
-        boolean hasLeftItsPlace =
-                waitsAt == null || head.released() && !waitsAt.equals(head.row().place());
-        if (hasLeftItsPlace && !channel.isOfEvents()) {
+        if (Answers.hasLeftItsPlace(head, row)) {
             // Put off since: its lane is done with it.
             connection.rollback();
             return head.released() ? finished(head, Answers.left(head)) : new Look(List.of(head), List.of());
