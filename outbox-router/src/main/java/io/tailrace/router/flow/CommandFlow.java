@@ -146,7 +146,7 @@ public final class CommandFlow {
             case "cancel" ->
                 place.map(at -> cancelled(control, at))
                         .orElseGet(() ->
-                                redaction.cancelNote(control).map(Deed::send).orElse(Deed.NONE))
+                                checkingStop(control, redaction.cancelNote(control).map(Deed::send).orElse(Deed.NONE)))
                         .then(forget(control));
             case "reschedule", "run-now" -> retime(control, LaneEvent.Kind.RETIMED, control.notBefore());
             // Rows that are overdue by their table and that nobody seems to have.
@@ -187,7 +187,11 @@ public final class CommandFlow {
     }
 
     private Deed woken(Decoded control) {
-        Deed deed = retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control));
+        return checkingStop(control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control)));
+    }
+
+    /** Also asks the table about the row at which the key is stopped, if it is: a failover may have lost that row's death. */
+    private Deed checkingStop(Decoded control, Deed deed) {
         // A row without a place comes after all rows of its lane.
         return subscription.whereItStops(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))).map(deed::and).orElse(deed);
     }

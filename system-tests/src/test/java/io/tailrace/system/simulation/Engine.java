@@ -53,7 +53,7 @@ final class Engine {
     List<Sent> publish(int rows) {
         List<Sent> batch = take(rows);
         committed = cursor.position();
-        published = next;
+        published = Math.max(published, next);
         return batch;
     }
 

@@ -161,6 +161,13 @@ class KnownHistoriesTest {
                     Work
                     RunNow r1
                     """),
+            Map.entry("a command that is cancelled after a failover has lost its death", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S R
+                    Work
+                    Failover 6
+                    Cancel r1
+                    """),
             Map.entry("a command that waits behind another one and is put off", """
                     lanes 1000 exactly-once
                     Command r1 k2 PT0S UU

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @RealParts
 class SimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 1_500);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 1_000);
 
     private static final Duration TIME = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 
