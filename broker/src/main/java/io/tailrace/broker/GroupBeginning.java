@@ -311,7 +311,7 @@ public final class GroupBeginning {
     }
 
     private String goOnAt(TopicPartition partition, long from) {
-        return ("kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s:%d --reset-offsets --to-offset %d"
+        return ("kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s:%s --reset-offsets --to-offset %s"
                         + " --execute")
                 .formatted(kafka.bootstrapServers(), group, partition.topic(), partition.partition(), from);
     }

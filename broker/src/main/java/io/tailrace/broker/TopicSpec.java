@@ -98,7 +98,7 @@ public record TopicSpec(
     /** The command that makes this topic. */
     public String createdBy(String bootstrapServers) {
         StringBuilder command = new StringBuilder(
-                "kafka-topics.sh --bootstrap-server %s --create --topic %s --partitions %d --replication-factor %d"
+                "kafka-topics.sh --bootstrap-server %s --create --topic %s --partitions %s --replication-factor %s"
                         .formatted(bootstrapServers, name, partitions, replication));
         settingsToCreate()
                 .forEach((setting, value) ->

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.testkit.PersianLocale;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +24,12 @@ class TopicSpecTest {
         for (TopicSpec spec : catalog.all(List.of("billing"))) {
             assertThat(spec.compare(asSpecified(spec), SERVERS)).as(spec.name()).isEmpty();
         }
+    }
+
+    @Test
+    void theCommandThatCreatesATopicIsTheSameInEveryLocale() throws Exception {
+        assertThat(PersianLocale.during(() -> catalog.rawEvents().createdBy(SERVERS)))
+                .contains("--partitions 12 --replication-factor 3");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.tailrace.operations.Command.Status;
 import io.tailrace.operations.Commands.Answer;
 import io.tailrace.operations.Commands.Filter;
 import io.tailrace.operations.Replay.Outcome;
+import io.tailrace.testkit.PersianLocale;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -153,7 +154,8 @@ class CommandsTest {
         try (Tables.Reading engine = new Tables(stack, config).reading()) {
             assertThat(purge.purge(Optional.of("a.*"), age, true)).contains(2L);
             assertThat(purge.purge(Optional.of("a.*"), age, false)).contains(2L);
-            assertThat(purge.purge(Optional.empty(), age, false)).contains(1L);
+            assertThat(PersianLocale.during(() -> purge.purge(Optional.empty(), age, false)))
+                    .contains(1L);
         }
         assertThat(commands.count(Optional.empty()))
                 .containsEntry(Status.COMPLETED, 1L)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.testkit.PersianLocale;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -17,7 +18,8 @@ class ScriptTest {
 
     @Test
     void theScriptMakesWhatMigrateMakes(Stack stack) throws Exception {
-        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack));
+        String script =
+                PersianLocale.during(() -> Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack)));
         Database.runScript(stack, script);
 
         assertThat(Database.differences(stack)).isEmpty();

@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.GuideMetrics;
 import io.tailrace.testkit.ReleasedSurface;
@@ -23,5 +24,18 @@ class MetricNamesTest {
         assertThat(guide.inTables()).as("the table").isEqualTo(GuideMetrics.of(registry));
         assertThat(guide.everywhere()).as("everywhere").isEqualTo(GuideMetrics.of(registry));
         ReleasedSurface.of("metrics", NAMES).holds(GuideMetrics.withLabels(registry));
+    }
+
+    /** Prometheus renames a scraped label {@code job}. */
+    @Test
+    void passesAndFailuresHaveTheLabelTask() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        new UpkeepMetrics(registry, "shop", List.of("events"), () -> true).purged("outbox", 0);
+
+        assertThat(registry.getMeters())
+                .map(Meter::getId)
+                .filteredOn(id -> id.getTag("job") != null)
+                .isNotEmpty()
+                .allSatisfy(id -> assertThat(id.getTag("task")).isEqualTo(id.getTag("job")));
     }
 }
