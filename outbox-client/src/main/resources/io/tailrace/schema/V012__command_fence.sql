@@ -332,3 +332,18 @@ END
 $sql$;
 
 REVOKE ALL ON FUNCTION ${schema}.is_run_here(uuid), ${schema}.await_callers(uuid) FROM PUBLIC;
+
+-- claim_command calls await_callers with its caller's privileges, so executors that run during the migration need it at once.
+DO $sql$
+DECLARE
+    claimer text;
+BEGIN
+    FOR claimer IN
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+          FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace, pg_catalog.aclexplode(f.proacl) a
+         WHERE n.nspname = ${schema_text} AND f.proname = 'claim_command'
+    LOOP
+        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.await_callers(uuid) TO %s', ${schema_text}, claimer);
+    END LOOP;
+END
+$sql$;
