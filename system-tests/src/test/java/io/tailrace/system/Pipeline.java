@@ -51,22 +51,27 @@ final class Pipeline implements AutoCloseable {
 
     /** Migrates the database; nothing runs yet. */
     static Pipeline on(Stack stack, UnaryOperator<Settings> change) {
-        try {
-            Path directory = Files.createTempDirectory("tailrace-pipeline-");
-            Pipeline pipeline = new Pipeline(stack, directory, change.apply(Settings.of(stack, directory)));
-            TailraceConfig config = pipeline.config();
-            try (Connection connection = stack.connect()) {
-                Schema.migrate(
-                        connection,
-                        config.source().tables(),
-                        Scope.ALL,
-                        Ownership.of(config.namespace(), config.source().name()));
-            }
+        Pipeline pipeline = unmigrated(stack, change);
+        TailraceConfig config = pipeline.config();
+        try (Connection connection = stack.connect()) {
+            Schema.migrate(
+                    connection,
+                    config.source().tables(),
+                    Scope.ALL,
+                    Ownership.of(config.namespace(), config.source().name()));
             return pipeline;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } catch (SQLException e) {
             throw new IllegalStateException("Cannot migrate " + stack.database(), e);
+        }
+    }
+
+    /** Leaves the database as it is; nothing runs yet. */
+    static Pipeline unmigrated(Stack stack, UnaryOperator<Settings> change) {
+        try {
+            Path directory = Files.createTempDirectory("tailrace-pipeline-");
+            return new Pipeline(stack, directory, change.apply(Settings.of(stack, directory)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * What a release has stored is finished by today's parts: rows in every state, each once and in the order of its key. The installation of
@@ -60,9 +60,10 @@ class RecordedInstallationTest {
     @TempDir
     Path directory;
 
+    /** @param migrated false when the parts are upgraded before the schema */
     @ParameterizedTest
-    @ValueSource(strings = "installation-0.1.0.zip.gz")
-    void everyRowArrivesOnce(String recorded, Stack stack) throws Exception {
+    @CsvSource({"installation-0.1.0.zip.gz, true", "installation-0.1.0.zip.gz, false"})
+    void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
         try (InputStream file =
                         Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
                 Installation installation = Installation.open(file, stack, directory)) {
@@ -70,7 +71,9 @@ class RecordedInstallationTest {
             Pipeline.delete(directory.resolve("state/shop.router/0_1"));
             App app = App.in(stack);
             movePosition(app, installation.bootstrapServers());
-            try (Pipeline pipeline = Pipeline.on(stack, installation.settings())) {
+            try (Pipeline pipeline = migrated
+                    ? Pipeline.on(stack, installation.settings())
+                    : Pipeline.unmigrated(stack, installation.settings())) {
                 pipeline.start(Stage.ROUTER, Stage.ENGINE);
                 try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
                     executor.start();
@@ -80,6 +83,10 @@ class RecordedInstallationTest {
                     awaitAllDone(app);
                 }
                 assertOnceAndInOrder(app, installation.bootstrapServers(), pipeline.destination("shop"));
+                assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS
+                                + " WHERE ordering_key IN ('done', 'due', 'raw', 'later')"))
+                        .as("attempts of commands that never fail")
+                        .isZero();
             }
         }
     }
@@ -263,7 +270,7 @@ class RecordedInstallationTest {
     }
 
     /** Does the same under other names. */
-    private record Others(Set<String> names) implements CommandHandler {
+    record Others(Set<String> names) implements CommandHandler {
         @Override
         public Result handle(CommandContext command) throws Exception {
             return new EffectHandler().handle(command);
