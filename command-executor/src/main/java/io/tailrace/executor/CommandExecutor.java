@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicGeneration;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -18,6 +19,7 @@ import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.HoldTable;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.hold.Holds;
+import io.tailrace.executor.intake.Feed;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.intake.KeyQueues;
 import io.tailrace.executor.metric.ExecutorMetrics;
@@ -25,6 +27,7 @@ import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.CommandHandling;
 import io.tailrace.executor.run.HandlerRun;
 import io.tailrace.executor.run.Handling;
+import io.tailrace.executor.run.MissingGrants;
 import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.run.RunGuard;
@@ -66,6 +69,7 @@ public final class CommandExecutor implements Part {
     private final Clock clock;
     private final MeterRegistry registry;
     private final ExecutorMetrics metrics;
+    private final MissingGrants grants = new MissingGrants();
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final CountDownLatch kafkaKnown = new CountDownLatch(1);
 
@@ -93,7 +97,7 @@ public final class CommandExecutor implements Part {
      * Opens nothing yet.
      *
      * @param config with one source
-     * @param handlers what runs; a command whose name is not among them is treated as {@code executor.on-missing-handler} says
+     * @param handlers what runs; a command whose name no running executor has is treated as {@code executor.on-missing-handler} says
      * @param clock of this machine, for snoozes only: what is due is for the clock of the database to say
      */
     public CommandExecutor(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
@@ -143,7 +147,7 @@ public final class CommandExecutor implements Part {
         if (own.state() != State.READY || source == null || reader == null || runs == null) {
             return own;
         }
-        Health commands = OpenParts.health(source, reader, runs);
+        Health commands = OpenParts.health(source, reader, grants, runs);
         Subscriptions events = subscriptions;
         return commands.isReady() && events != null ? events.health() : commands;
     }
@@ -201,13 +205,15 @@ public final class CommandExecutor implements Part {
         RunGuard runs = opened.add(new RunGuard());
         KeyQueues rows = opened.add(new KeyQueues(config.executor().workers()));
         SourceGate source = opened.add(new SourceGate(config.source().name(), connections, table, rows, metrics));
-        Handling commands = new CommandHandling(handlers);
+        HandlerSets sets = opened.add(new HandlerSets(config, handlers, metrics));
+        Handling commands = new CommandHandling(handlers, sets);
         Stamper stamper = new Stamper(
                 table,
                 new Replies(answers, announcer, metrics, session),
                 commands,
                 metrics,
-                config.executor()::haltsKey);
+                config.executor()::haltsKey,
+                grants);
         HandlerRun run = new HandlerRun(
                 runs,
                 config.source(),
@@ -240,12 +246,12 @@ public final class CommandExecutor implements Part {
         this.queues = rows;
         this.guard = runs;
         this.writer = answers;
-        Thread starter = new Thread(() -> joinWhenTopicsAndOffsetsStand(rows), "tailrace-executor-starter");
+        Thread starter = new Thread(() -> joinWhenTopicsAndOffsetsStand(rows, sets), "tailrace-executor-starter");
         starter.setDaemon(true);
         starter.start();
     }
 
-    private void joinWhenTopicsAndOffsetsStand(KeyQueues rows) {
+    private void joinWhenTopicsAndOffsetsStand(KeyQueues rows, HandlerSets sets) {
         boolean told = false;
         while (stopping.getCount() > 0) {
             try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
@@ -258,7 +264,9 @@ public final class CommandExecutor implements Part {
                 new GroupBeginning(admin, config.kafka(), config.topicNames().operations(), Intake.group(config))
                         .inTransactions(Intake.inTransactions(config))
                         .ensure(Intake.topics(config));
-                join(rows);
+                Topics topics = config.topicNames();
+                int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
+                join(rows, sets, Feed.ofCommands(config, generation));
                 return;
             } catch (StartRefused refused) {
                 giveUp(String.valueOf(refused.getMessage()));
@@ -276,18 +284,18 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private synchronized void join(KeyQueues rows) {
+    private synchronized void join(KeyQueues rows, HandlerSets sets, Feed feed) {
         if (own.state() == State.STOPPED) {
             return;
         }
         LOG.info(
-                "Handlers: {}; every executor of this source needs the same ones: source={}",
+                "Handlers: {}; source={}",
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         scrub();
-        Intake reader = opened.add(new Intake(HandlerSets.marked(config, handlers.names()), rows, metrics));
+        Intake reader = opened.add(new Intake(sets.memberConfig(), feed, rows, metrics));
         reader.start();
-        opened.add(new HandlerSets(config, metrics)).start();
+        sets.start();
         intake = reader;
         Subscriptions events = subscriptions;
         if (events != null) {

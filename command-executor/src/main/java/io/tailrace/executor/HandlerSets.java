@@ -4,112 +4,146 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.intake.DueRecord;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.metric.ExecutorMetrics;
+import io.tailrace.executor.run.Peers;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches whether the executors of a source have handlers for the same commands. A command comes to the member that has its partition, whatever
- * handlers that one has. So each member has a digest of its names at the end of its {@code client.id}, and the group itself tells of a
- * difference. One with a {@code client.id} from the configuration is not looked at. Thread-safe.
+ * The sets of command handlers that the executors of a source have, and the partitions that each set reads. A member has the digest of its
+ * handlers at the end of its {@code client.id}, so the description of the group tells both. A member with a configured {@code client.id}
+ * is not seen. Thread-safe.
  */
-final class HandlerSets implements AutoCloseable {
+final class HandlerSets implements Peers, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HandlerSets.class);
 
     private static final String MARK = "-handlers-";
 
+    private static final Pattern MARKED = Pattern.compile(MARK + "([0-9a-f]{8})$");
+
+    /** For the metric. */
     private static final Duration EVERY = Duration.ofMinutes(1);
 
-    /** Looks that find a difference before it is told: a rolling deployment is over by then. */
-    private static final int LASTING = 10;
+    /** How long a description of the group, or the failure to get one, is used. */
+    private static final Duration CACHED = Duration.ofSeconds(1);
+
+    private static final int TIMEOUT_MILLIS = 10_000;
 
     /** Two clients of one process must not have the same name. */
     private static final AtomicInteger CLIENTS = new AtomicInteger();
 
     private final TailraceConfig config;
+    private final String own;
     private final ScheduledThreadPoolExecutor timer;
-    private volatile int sets = 1;
+    private volatile int count = 1;
 
-    /** For the thread of the timer alone. */
-    private int different;
+    /** Guarded by this, as is its expiry. */
+    private Optional<Map<String, List<TopicPartition>>> cached = Optional.empty();
 
-    HandlerSets(TailraceConfig config, ExecutorMetrics metrics) {
+    private long expiresNanos = System.nanoTime();
+
+    HandlerSets(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
+        this.own = handlers.digest();
         this.timer = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Thread(task, "tailrace-executor-handler-sets");
             thread.setDaemon(true);
             return thread;
         });
-        metrics.handlerSets(() -> sets);
+        metrics.handlerSets(() -> count);
     }
 
     /** The configuration of a member that says which handlers it has. */
-    static TailraceConfig marked(TailraceConfig config, Set<String> names) {
+    TailraceConfig memberConfig() {
         Map<String, String> properties = new HashMap<>(config.kafka().properties());
         properties.putIfAbsent(
                 CommonClientConfigs.CLIENT_ID_CONFIG,
-                "consumer-" + Intake.group(config) + "-" + CLIENTS.incrementAndGet() + MARK
-                        + Integer.toHexString(names.hashCode()));
+                "consumer-" + Intake.group(config) + "-" + CLIENTS.incrementAndGet() + MARK + own);
         return config.with(new KafkaConfig(config.kafka().bootstrapServers(), properties));
     }
 
     void start() {
-        timer.scheduleWithFixedDelay(this::watch, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(this::current, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void watch() {
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
-            tell(look(admin));
-        } catch (KafkaException later) {
-            LOG.debug("Handlers of the other executors are looked at later", later);
+    @Override
+    public Optional<Target> next(DueRecord record) {
+        Set<String> tried = new TreeSet<>(Set.of(own));
+        record.headers().text(HeaderName.FORWARDED_BY).ifPresent(text -> tried.addAll(List.of(text.split(",", -1))));
+        String forwardedBy = String.join(",", tried);
+        Optional<Map<String, List<TopicPartition>>> sets = current();
+        if (sets.isPresent() && tried.containsAll(sets.get().keySet())) {
+            return Optional.empty();
         }
+        List<TopicPartition> partitions = sets.orElse(Map.of()).entrySet().stream()
+                .filter(set -> !tried.contains(set.getKey()))
+                .flatMap(set -> set.getValue().stream())
+                .toList();
+        return Optional.of(new Target(
+                partitions.isEmpty()
+                        ? null
+                        : partitions.get(Math.floorMod(record.key().hashCode(), partitions.size())),
+                forwardedBy));
     }
 
-    /** How many different sets of handlers the members have. */
-    int look(Admin admin) {
-        String group = Intake.group(config);
-        long found = Ask.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
-                .flatMap(description -> description.members().stream())
-                .map(member -> member.clientId())
-                .filter(client -> client.contains(MARK))
-                .map(client -> client.substring(client.lastIndexOf(MARK)))
-                .distinct()
-                .count();
-        sets = (int) Math.max(1, found);
+    /** Empty when Kafka does not answer. */
+    private synchronized Optional<Map<String, List<TopicPartition>>> current() {
+        if (System.nanoTime() - expiresNanos >= 0) {
+            try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+                cached = Optional.of(describe(admin));
+                count = Math.max(1, cached.get().size());
+            } catch (KafkaException later) {
+                LOG.debug("Handlers of the other executors are looked at later", later);
+                cached = Optional.empty();
+            }
+            expiresNanos = System.nanoTime() + CACHED.toNanos();
+        }
+        return cached;
+    }
+
+    /** Partitions by digest. During a rebalance the members are listed without partitions. */
+    Map<String, List<TopicPartition>> describe(Admin admin) {
+        Map<String, List<TopicPartition>> sets = new TreeMap<>();
+        DescribeConsumerGroupsOptions options = new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MILLIS);
+        for (ConsumerGroupDescription group : Ask.await(
+                        admin.describeConsumerGroups(List.of(Intake.group(config)), options)
+                                .all())
+                .values()) {
+            for (MemberDescription member : group.members()) {
+                Matcher mark = MARKED.matcher(member.clientId());
+                if (mark.find()) {
+                    sets.computeIfAbsent(mark.group(1), digest -> new ArrayList<>())
+                            .addAll(member.assignment().topicPartitions());
+                }
+            }
+        }
         return sets;
-    }
-
-    private void tell(int found) {
-        if (found > 1) {
-            different++;
-            if (different == LASTING) {
-                LOG.warn(
-                        "Executors of one source have different handlers, so commands come to some that cannot run them: deploy all handlers with"
-                                + " each (they log them at their start, `Handlers: …`): source={} sets={}",
-                        config.source().name(),
-                        found);
-            }
-        } else {
-            if (different >= LASTING) {
-                LOG.info(
-                        "All executors have the same handlers again: source={}",
-                        config.source().name());
-            }
-            different = 0;
-        }
     }
 
     @Override

@@ -3,11 +3,13 @@ package io.tailrace.executor;
 import io.tailrace.contract.Health;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.intake.KeyQueues;
+import io.tailrace.executor.run.MissingGrants;
 import io.tailrace.executor.run.RunGuard;
 import io.tailrace.executor.run.SourceGate;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,11 +42,11 @@ final class OpenParts {
     }
 
     /** How an executor that has begun is: its database, then its group, then its handlers. */
-    static Health health(SourceGate source, Intake intake, RunGuard guard) {
-        if (!source.health().isReady()) {
-            return source.health();
-        }
-        return intake.health().isReady() ? guard.health() : intake.health();
+    static Health health(SourceGate source, Intake intake, MissingGrants grants, RunGuard guard) {
+        return Stream.of(source.health(), intake.health(), guard.health())
+                .filter(health -> !health.isReady())
+                .findFirst()
+                .orElseGet(grants::health);
     }
 
     /**

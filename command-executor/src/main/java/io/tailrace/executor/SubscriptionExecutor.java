@@ -27,6 +27,7 @@ import io.tailrace.executor.metric.ExecutorMetrics;
 import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.EventHandling;
 import io.tailrace.executor.run.HandlerRun;
+import io.tailrace.executor.run.MissingGrants;
 import io.tailrace.executor.run.RawEvents;
 import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
@@ -72,6 +73,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final Handlers handlers;
     private final Clock clock;
     private final ExecutorMetrics metrics;
+    private final MissingGrants grants = new MissingGrants();
     private final KeyQueues queues;
     private final String redelivery;
     private final RunGuard guard = new RunGuard();
@@ -142,7 +144,12 @@ final class SubscriptionExecutor implements AutoCloseable {
                 handlers.events(),
                 new RawEvents(config.kafka(), config.topicNames().rawEvents()));
         Stamper stamper = new Stamper(
-                table, new Replies(answers, announcer, metrics, session), events, metrics, config.executor()::haltsKey);
+                table,
+                new Replies(answers, announcer, metrics, session),
+                events,
+                metrics,
+                config.executor()::haltsKey,
+                grants);
         HandlerRun run = new HandlerRun(
                 guard,
                 config.source(),
@@ -186,7 +193,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         if (own.state() != State.READY || source == null || reader == null) {
             return named(own);
         }
-        return named(OpenParts.health(source, reader, guard));
+        return named(OpenParts.health(source, reader, grants, guard));
     }
 
     private Health named(Health health) {
@@ -298,22 +305,21 @@ final class SubscriptionExecutor implements AutoCloseable {
         // run.
         boolean atTheEnd = subscription.from() == From.LATEST && !beginning.hasBegun(redelivery);
         if (!copies.isEmpty()) {
-            beginning.ensure(copies, rememberedInTheInbox());
+            beginning.ensure(copies, rememberedInTheInbox(config.retention(), clock));
         }
         beginning.ensure(routed, atTheEnd);
         beginning.ensure(List.of(redelivery));
     }
 
     /** The first record whose event the inbox still knows if it was handled: an older one would be handled again. */
-    private OffsetSpec rememberedInTheInbox() {
-        RetentionConfig kept = config.retention();
-        if (kept.dead().isZero()) {
+    static OffsetSpec rememberedInTheInbox(RetentionConfig kept, Clock clock) {
+        if (kept.inbox().isZero()) {
             return OffsetSpec.earliest();
         }
-        Duration longer = kept.dead().compareTo(kept.done()) > 0 ? kept.dead() : kept.done();
+
         // A part less: it takes time to read what is begun.
         return OffsetSpec.forTimestamp(
-                clock.millis() - longer.multipliedBy(9).dividedBy(10).toMillis());
+                clock.millis() - kept.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }
 
     private Feed feed() {

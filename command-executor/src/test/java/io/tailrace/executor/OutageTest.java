@@ -12,6 +12,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.metric.ExecutorMetrics;
@@ -332,8 +333,8 @@ class OutageTest {
     void executorsWithDifferentHandlersAreTold(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Admin admin = stack.admin();
-                HandlerSets sets =
-                        new HandlerSets(shop.config, new ExecutorMetrics(new SimpleMeterRegistry(), "shop", 1))) {
+                HandlerSets sets = new HandlerSets(
+                        shop.config, Handlers.of(), new ExecutorMetrics(new SimpleMeterRegistry(), "shop", 1))) {
             shop.executor(Effects.succeeding("bill"), Effects.succeeding("ship"));
             CommandExecutor same = shop.executor(Effects.succeeding("ship"), Effects.succeeding("bill"));
             shop.awaitUntil(
@@ -341,10 +342,10 @@ class OutageTest {
                                     .mapToInt(group -> group.members().size())
                                     .sum()
                             == 2);
-            assertThat(sets.look(admin)).isEqualTo(1);
+            assertThat(sets.describe(admin)).hasSize(1);
             same.close();
             shop.executor(Effects.succeeding("ship"));
-            shop.awaitUntil(() -> sets.look(admin) == 2);
+            shop.awaitUntil(() -> sets.describe(admin).size() == 2);
         }
     }
 

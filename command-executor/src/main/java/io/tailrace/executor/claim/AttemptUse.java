@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * What an error uses of a row's attempts that its handler met, or its completion. What the error means is for {@link SqlStates} to say:
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>25006, read-only: the claim has written, so the handler has made its transaction so</td><td>{@link #ATTEMPT}</td></tr>
  * <tr><td>conflict</td><td>{@link #CONFLICT}</td></tr>
  * <tr><td>time-out</td><td>{@link #TIMEOUT}</td></tr>
- * <tr><td>for an operator, the row's own, and no state at all</td><td>{@link #ATTEMPT}</td></tr>
+ * <tr><td>42501, a missing grant</td><td>none, see {@link #missingGrant}</td></tr>
+ * <tr><td>otherwise for an operator, the row's own, and no state at all</td><td>{@link #ATTEMPT}</td></tr>
  * </table>
  *
  * <p>A 57014 that our own stop caused is none of these: whoever cancelled knows it.
@@ -79,6 +82,19 @@ public enum AttemptUse {
      */
     public static boolean spoilsConnection(Throwable thrown) {
         return first(thrown, error -> "0A000".equals(error.getSQLState())).isPresent();
+    }
+
+    /** The cause which says that a role lacks a privilege. A row that a policy or a trigger refuses has the same SQLSTATE, and is not meant. */
+    public static Optional<SQLException> missingGrant(Throwable thrown) {
+        return first(thrown, error -> "42501".equals(error.getSQLState()))
+                .filter(error -> first(error, AttemptUse::refusesRow).isEmpty());
+    }
+
+    /** The server's routine is the same in every language: the check of row-level security, or RAISE in PL/pgSQL. */
+    private static boolean refusesRow(SQLException error) {
+        ServerErrorMessage said = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
+        String routine = said == null ? null : said.getRoutine();
+        return "ExecWithCheckOptions".equals(routine) || "exec_stmt_raise".equals(routine);
     }
 
     private static Optional<SQLException> first(Throwable thrown, Predicate<SQLException> wanted) {

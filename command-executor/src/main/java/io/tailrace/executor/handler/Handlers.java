@@ -1,6 +1,7 @@
 package io.tailrace.executor.handler;
 
 import io.tailrace.contract.name.RowName;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** Which handler answers to which command name, which to the events of subscriptions, and what stands around all of them. Immutable. */
@@ -96,6 +98,15 @@ public final class Handlers {
         Set<String> all = new TreeSet<>(byName.keySet());
         all.addAll(byBase.keySet());
         return all;
+    }
+
+    /** A short text that is equal for handlers that accept the same command names and versions. */
+    public String digest() {
+        Set<String> all = new TreeSet<>(byName.keySet());
+        byBase.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
+        return UUID.nameUUIDFromBytes(String.join(",", all).getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, 8);
     }
 
     /** What stands around every handler of commands, from the outside in. */

@@ -1,6 +1,7 @@
 package io.tailrace.executor.intake;
 
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
@@ -25,11 +26,23 @@ final class DueDecoder implements RecordReader {
 
     static final String NO_KEY = "ce_partitionkey holds a NUL character, which no row's key does";
 
+    /** A generation of the commands topic has 2^40 offsets in each partition; a place has room for 256 generations. */
+    private static final int GENERATION_SHIFT = 40;
+
+    private final long firstPlace;
     private final String redelivery;
     private final String ownSource;
 
-    /** @param ownSource whose rows are run here */
-    DueDecoder(Topics topics, String ownSource) {
+    /**
+     * @param ownSource whose rows are run here
+     * @param generation how often the commands topic was created again
+     */
+    DueDecoder(Topics topics, String ownSource, int generation) {
+        this.firstPlace = (long) generation << GENERATION_SHIFT;
+        if (firstPlace > Place.MAX_OFFSET) {
+            throw new StartRefused("topic " + topics.commands() + " was created again " + generation
+                    + " times, too often to keep commands in order: use a new namespace");
+        }
         this.redelivery = topics.redelivery(Topics.COMMANDS);
         this.ownSource = ownSource;
     }
@@ -37,7 +50,8 @@ final class DueDecoder implements RecordReader {
     @Override
     public Decoded decode(ConsumerRecord<byte[], byte[]> read) {
         Headers headers = KafkaHeaders.from(read.headers());
-        boolean released = read.topic().equals(redelivery);
+        boolean released = read.topic().equals(redelivery)
+                || headers.text(HeaderName.FORWARDED_BY).isPresent();
         Optional<String> source = headers.text(HeaderName.CE_SOURCE);
         if (source.isEmpty()) {
             return new Unreadable("it needs ce_source, the database whose row it is");
@@ -47,7 +61,7 @@ final class DueDecoder implements RecordReader {
         }
         UUID id = uuid(headers.text(HeaderName.CE_ID).orElse(""));
         OptionalInt turn = headers.smallNumber(HeaderName.TURN);
-        Optional<Place> place = released ? headers.place(HeaderName.PLACE) : dueAt(headers, read.offset());
+        Optional<Place> place = released ? headers.place(HeaderName.PLACE) : dueAt(headers, firstPlace + read.offset());
         if (id == null || place.isEmpty()) {
             return new Unreadable("it needs ce_id (a UUID) and " + (released ? "tailrace-place" : "tailrace-seq"));
         }
@@ -77,7 +91,7 @@ final class DueDecoder implements RecordReader {
                 row));
     }
 
-    /** The place of a command is the order in which it became due: the offset of this record, in the epoch of its raw topic. */
+    /** The place of a command is the order in which it became due: the offset of this record behind all earlier generations, in the epoch of its raw topic. */
     private static Optional<Place> dueAt(Headers headers, long offset) {
         return headers.place(HeaderName.SEQ).map(seq -> new Place(seq.epoch(), offset));
     }

@@ -22,10 +22,15 @@ public final class Feed {
         this.reader = reader;
     }
 
-    /** Commands that are due. */
-    public static Feed ofCommands(TailraceConfig config) {
+    /**
+     * Commands that are due.
+     *
+     * @param generation of the commands topic, see {@link io.tailrace.broker.TopicGeneration}
+     */
+    public static Feed ofCommands(TailraceConfig config, int generation) {
         List<String> topics = Intake.topics(config);
-        return new Feed(Intake.group(config), () -> topics, new DueDecoder(config.topicNames(), config.ceSource()));
+        return new Feed(
+                Intake.group(config), () -> topics, new DueDecoder(config.topicNames(), config.ceSource(), generation));
     }
 
     /**

@@ -87,11 +87,6 @@ public final class Intake implements AutoCloseable {
     private double heartbeats;
     private long lastSign = System.nanoTime();
 
-    /** Of commands; does nothing until {@link #start}. */
-    public Intake(TailraceConfig config, KeyQueues queues, ExecutorMetrics metrics) {
-        this(config, Feed.ofCommands(config), queues, metrics);
-    }
-
     /** Does nothing until {@link #start}. */
     public Intake(TailraceConfig config, Feed feed, KeyQueues queues, ExecutorMetrics metrics) {
         this.config = config;

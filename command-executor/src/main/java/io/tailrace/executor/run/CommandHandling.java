@@ -9,8 +9,14 @@ import java.util.Optional;
  * Commands: all of one stands in its row.
  *
  * @param handlers by name
+ * @param peers get the commands which have no handler here
  */
-public record CommandHandling(Handlers handlers) implements Handling {
+public record CommandHandling(Handlers handlers, Peers peers) implements Handling {
+
+    /** Without other executors. */
+    public CommandHandling(Handlers handlers) {
+        this(handlers, Peers.NONE);
+    }
 
     @Override
     public Optional<CommandHandler> handlerOf(Claim claim) {

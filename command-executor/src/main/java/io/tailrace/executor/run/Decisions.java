@@ -124,7 +124,7 @@ final class Decisions {
                         ? new Decision.Repeat(StepBack.CONFLICT)
                         : failure(facts.veil().trailOf(error), facts);
             case TIMEOUT -> failure(timeout(facts, error), facts);
-            case ATTEMPT, OUTAGE -> failure(facts.veil().trailOf(error), facts);
+            case ATTEMPT, OUTAGE -> thrown(error, facts);
         };
     }
 
@@ -208,7 +208,12 @@ final class Decisions {
         if (thrown instanceof PayloadUnreadable) {
             return new Decision.Die(1, Reason.PAYLOAD_UNREADABLE, trail);
         }
-        return thrown instanceof CommandRejected ? new Decision.Die(1, Reason.REJECTED, trail) : failure(trail, facts);
+        if (thrown instanceof CommandRejected) {
+            return new Decision.Die(1, Reason.REJECTED, trail);
+        }
+        return AttemptUse.missingGrant(thrown)
+                .map(refusal -> MissingGrants.waitFor(refusal, facts.veil()))
+                .orElseGet(() -> failure(trail, facts));
     }
 
     private static Decision returned(Result.Failure failure, Facts facts) {

@@ -96,7 +96,6 @@ final class ExternalRun {
                 ? null
                 : new Lessons(rules.names())
                         .of(
-                                ending,
                                 Decisions.after(
                                         ending, null, runner.facts(head, claim.theRow(), run.timeoutOf(handler))),
                                 claim,

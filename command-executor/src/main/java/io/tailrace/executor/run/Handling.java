@@ -14,6 +14,11 @@ public interface Handling {
     /** Whether a name has a handler, in one of its versions at least. */
     boolean knows(String name);
 
+    /** Executors that get the rows which have no handler here. */
+    default Peers peers() {
+        return Peers.NONE;
+    }
+
     /** What its rows are called at the beginning of a line in the log. */
     String noun();
 

@@ -1,9 +1,9 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
-import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.hold.Gate;
 import io.tailrace.executor.metric.ExecutorMetrics;
+import java.time.Duration;
 import java.util.Objects;
 
 /**
@@ -20,18 +20,18 @@ record Lessons(Gate names) {
     }
 
     /** What a run says of its name. A probe that finds its dependency away is held like all the others. */
-    Decision of(Ending ending, Decision decision, Claim claim, boolean probe) {
+    Decision of(Decision decision, Claim claim, boolean probe) {
         String name = claim.theRow().name();
         if (!(decision instanceof Decision.Repeat)) {
             ran(claim, probe, false);
         }
         if (decision instanceof Decision.Wait wait
                 && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
-                && wait.trail() != null
-                && ending.result() instanceof Result.Unavailable unavailable) {
+                && wait.trail() != null) {
+            Duration retryAfter = Duration.ofMillis(wait.until().waitMillis().orElse(0));
             String key = Objects.requireNonNullElseGet(
                     claim.theRow().orderingKey(), claim.request().id()::toString);
-            names.unavailable(name, key, wait.trail().message(), unavailable.retryAfter(), probe);
+            names.unavailable(name, key, wait.trail().message(), retryAfter, probe);
             return probe ? new Decision.Hold(name, wait.trail()) : decision;
         }
         if (probe && !(decision instanceof Decision.Repeat)) {

@@ -48,6 +48,7 @@ public final class RowRunner implements Work {
     private final Lessons lessons;
     private final ExternalRun external;
     private final ClaimTroubles troubles;
+    private final MissingHandlers missing;
 
     /**
      * What decisions need beside the row.
@@ -78,6 +79,7 @@ public final class RowRunner implements Work {
         this.rules = rules;
         this.suspicion = new Suspicion(table, stamper, rules.config());
         this.lessons = new Lessons(rules.names());
+        this.missing = new MissingHandlers(stamper, rules.names());
         this.external = new ExternalRun(this, connections, table, stamper, run, rules);
         this.troubles = new ClaimTroubles(table, gate, run.timeout());
     }
@@ -217,39 +219,30 @@ public final class RowRunner implements Work {
             return stamper.conclude(connection, turn, claim, known);
         }
         Handling.Whole whole = handling.whole(claim);
-        Handling.Missing missing = whole.missing();
-        return missing == null
+        Handling.Missing lacking = whole.missing();
+        return lacking == null
                 ? whole(connection, turn, whole.claim())
-                : stamper.conclude(connection, turn, claim, Decisions.incomplete(missing, facts(head, claim.theRow())));
+                : stamper.conclude(connection, turn, claim, Decisions.incomplete(lacking, facts(head, claim.theRow())));
     }
 
     private Step whole(Connection connection, InARow turn, Claim claim) throws SQLException {
         Task head = turn.head();
         CommandRow row = claim.theRow();
         Optional<CommandHandler> handler = handling.handlerOf(claim);
+        Optional<Peers.Target> peer =
+                handler.isPresent() ? Optional.empty() : handling.peers().next(head.record());
+        if (peer.isPresent()) {
+            return missing.forward(connection, turn, claim, peer.get());
+        }
         Gate.Verdict verdict =
                 rules.names().verdict(connection, row.name(), claim.request().id(), handler.isPresent());
         return switch (verdict) {
             case HELD -> stamper.conclude(connection, turn, claim, new Decision.Hold(row.name(), null));
-            case MISSING -> missing(connection, turn, claim, true);
-            case UNHANDLED -> missing(connection, turn, claim, false);
+            case MISSING -> missing.conclude(connection, turn, claim, facts(head, row), true);
+            case UNHANDLED -> missing.conclude(connection, turn, claim, facts(head, row), false);
             case RUN -> ran(connection, turn, claim, handler.orElseThrow(), false);
             case PROBE -> ran(connection, turn, claim, handler.orElseThrow(), true);
         };
-    }
-
-    private Step missing(Connection connection, Turn turn, Claim claim, boolean wait) throws SQLException {
-        CommandRow row = claim.theRow();
-        stamper.metrics().handlerMissing();
-        if (claim.request().event() != null && !wait) {
-            return stamper.conclude(connection, turn, claim, Decisions.missingForEvent(facts(turn.head(), row)));
-        }
-        Decision missing = Decisions.missing(row, wait, rules.names().whyNot(row.name()));
-        if (missing instanceof Decision.Hold) {
-            // With the stamp or not at all.
-            rules.names().missing(connection, row.name());
-        }
-        return stamper.conclude(connection, turn, claim, missing);
     }
 
     private Step ran(Connection connection, InARow turn, Claim claim, CommandHandler handler, boolean probe)
@@ -273,8 +266,7 @@ public final class RowRunner implements Work {
         Decisions.Facts facts = facts(head, row);
         boolean outage =
                 unusable == null && ending.ended() == RunGuard.Ended.NOT && troubles.areOutage(ending.thrown(), facts);
-        Decision decision =
-                lessons.of(ending, outage ? OUTAGE : Decisions.after(ending, unusable, facts), claim, probe);
+        Decision decision = lessons.of(outage ? OUTAGE : Decisions.after(ending, unusable, facts), claim, probe);
         boolean stampHere = unusable == null && !(decision instanceof Decision.Repeat);
         Step step = stampHere ? stampOrRemember(connection, turn, claim, decision) : later(connection, head, decision);
         if (ending.thrown() != null && AttemptUse.spoilsConnection(ending.thrown())) {

@@ -55,6 +55,7 @@ public final class Stamper {
     private final ExecutorMetrics metrics;
     private final Predicate<String> halting;
     private final Unavailability unavailability;
+    private final MissingGrants grants;
 
     /**
      * Over one database.
@@ -62,13 +63,23 @@ public final class Stamper {
      * @param halting names of rows whose keys stop when they are dead
      */
     public Stamper(
-            RowTable table, Replies replies, Handling handling, ExecutorMetrics metrics, Predicate<String> halting) {
+            RowTable table,
+            Replies replies,
+            Handling handling,
+            ExecutorMetrics metrics,
+            Predicate<String> halting,
+            MissingGrants grants) {
+        this.grants = grants;
         this.table = table;
         this.replies = replies;
         this.handling = handling;
         this.metrics = metrics;
         this.halting = halting;
         this.unavailability = new Unavailability(metrics, System::nanoTime);
+    }
+
+    Replies replies() {
+        return replies;
     }
 
     ExecutorMetrics metrics() {
@@ -78,6 +89,7 @@ public final class Stamper {
     /** COMPLETED has committed. */
     Step completed(Task task, Claim claim) {
         unavailability.over(claim.request().id());
+        grants.completed(claim.request().id(), claim.theRow().name());
         metrics.settled(meterName(claim.theRow().name()), Outcome.COMPLETED);
         return Step.finished(task, () -> passDone(task, claim));
     }
@@ -256,6 +268,7 @@ public final class Stamper {
             throws SQLException {
         Task head = turn.head();
         CommandRow row = claim.theRow();
+        grants.waits(stamp.id(), row.name(), trail);
         Followers followers = behindOf(connection, turn, row, stamp.place());
         long asOf = System.nanoTime();
         connection.commit();
@@ -320,8 +333,9 @@ public final class Stamper {
             throws SQLException {
         List<ClaimRequest> requests =
                 queued.stream().map(task -> task.record().row()).toList();
+        // After a failover two records of one row may both pass the fence; the later stamp is the row's.
         Map<UUID, Stamp> stamps = table.behind(connection, key, after, requests).stream()
-                .collect(Collectors.toMap(Stamp::id, Function.identity()));
+                .collect(Collectors.toMap(Stamp::id, Function.identity(), (earlier, later) -> later));
         List<Task> stamped = queued.stream()
                 .filter(task -> stamps.containsKey(task.record().row().id()))
                 .toList();

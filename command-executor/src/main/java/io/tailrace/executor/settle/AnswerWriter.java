@@ -12,6 +12,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,7 +66,9 @@ public final class AnswerWriter implements AutoCloseable {
         try {
             producer.send(record(answer), (written, failure) -> {
                 if (failure == null) {
-                    metrics.answered(answer.kind());
+                    if (answer.peer() == null) {
+                        metrics.answered(answer.kind());
+                    }
                     edge(null);
                     acknowledged.run();
                 } else {
@@ -88,7 +91,11 @@ public final class AnswerWriter implements AutoCloseable {
             // A payload that no topic takes must not hold up its key for ever: the row still has it.
             send(
                     new Answer(
-                            answer.kind(), answer.key(), null, answer.headers().with(HeaderName.PAYLOAD, "omitted")),
+                            answer.kind(),
+                            answer.key(),
+                            null,
+                            answer.headers().with(HeaderName.PAYLOAD, "omitted"),
+                            answer.peer()),
                     acknowledged,
                     lost);
             return;
@@ -112,9 +119,10 @@ public final class AnswerWriter implements AutoCloseable {
 
     private ProducerRecord<byte[], byte[]> record(Answer answer) {
         Bytes value = answer.value();
+        TopicPartition peer = answer.peer();
         return new ProducerRecord<>(
-                topic,
-                null,
+                peer == null ? topic : peer.topic(),
+                peer == null ? null : peer.partition(),
                 answer.key().array(),
                 value == null ? null : value.array(),
                 KafkaHeaders.to(answer.headers()));

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +116,16 @@ public final class Answers {
                 .put(HeaderName.TURN, due.row().turn())
                 .put(HeaderName.PLACE, due.row().place().text());
         return answer(due, null, Kind.DONE, headers);
+    }
+
+    /** The record itself, for another executor to run and answer. */
+    public static Answer forwarded(DueRecord due, TopicPartition peer, String forwardedBy) {
+        return new Answer(
+                Kind.REDELIVERY,
+                due.key(),
+                due.value(),
+                due.headers().with(HeaderName.FORWARDED_BY, forwardedBy),
+                peer);
     }
 
     /** The row was stamped dead. */
@@ -217,6 +228,7 @@ public final class Answers {
                 .remove(HeaderName.NOT_BEFORE)
                 .remove(HeaderName.BEHIND)
                 .remove(HeaderName.HALTS)
+                .remove(HeaderName.FORWARDED_BY)
                 .remove(HeaderName.PLACE)
                 .remove(HeaderName.ERROR_STACK)
                 .put(HeaderName.KIND, kind.text());

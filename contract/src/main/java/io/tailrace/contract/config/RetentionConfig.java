@@ -21,6 +21,11 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
         Keys.RETENTION_EVERY.require(every);
     }
 
+    /** How long the inbox remembers a handled event: a replayed dead letter must still meet that row. Zero is for ever. */
+    public Duration inbox() {
+        return done.isZero() || done.compareTo(dead) >= 0 ? done : dead;
+    }
+
     /** What a file gets that does not say. */
     public static RetentionConfig byDefault() {
         return new RetentionConfig(DONE, DEAD, EVERY);

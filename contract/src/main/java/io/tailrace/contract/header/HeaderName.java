@@ -77,6 +77,8 @@ public enum HeaderName {
     BEHIND("tailrace-behind"),
     /** {@code true} on the answer of a row whose key stops at its dead letter. */
     HALTS("tailrace-halts"),
+    /** On a command that executors forward to each other: digests of the handler sets that lack its handler, separated by commas. */
+    FORWARDED_BY("tailrace-forwarded-by"),
 
     /** The trail of a dead letter again, under the names that Kafka Streams gives to its own; only if that is switched on. */
     STREAMS_EXCEPTION("__streams.errors.exception"),

@@ -98,10 +98,7 @@ final class Retention {
         Set<UUID> letters = idsOfLetters(config.subscriptionNames());
         letters.addAll(idsOfLetters(List.of(Topics.EVENTS)));
         purge(connection, DoneRows.ofCommands(tables, Optional.empty()), times.done(), read, Set.of(), waiting);
-        // A letter that is replayed must still meet the note that its event was handled: where letters are kept, by its
-        // id alone.
-        Duration longer = times.dead().compareTo(times.done()) > 0 ? times.dead() : times.done();
-        purge(connection, DoneRows.ofDeliveries(tables), longer, read, letters, waiting);
+        purge(connection, DoneRows.ofDeliveries(tables), times.inbox(), read, letters, waiting);
         // Last: only these may have partitions, and one without the privileges ends the pass.
         purge(connection, DoneRows.ofEvents(tables), times.done(), read, letters, waiting);
     }

@@ -1,0 +1,60 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts how often a topic was deleted and created again, which restarts its offsets at 0. The operations topic keeps
+ * {@code <generation> <topic id>} under {@code generation/<topic>}. Processes that ask at once compute and write the same value.
+ */
+public final class TopicGeneration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TopicGeneration.class);
+
+    /** For open transactions on the operations topic to end. */
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private TopicGeneration() {}
+
+    /**
+     * The generation of an existing topic, from 0. It is stored before it is returned.
+     *
+     * @throws org.apache.kafka.common.KafkaException when the cluster cannot be asked
+     */
+    public static int of(String topic, Admin admin, KafkaConfig kafka, String operationsTopic) {
+        Bytes key = Bytes.utf8("generation/" + topic);
+        Optional<String[]> stored = new CompactedTopic(kafka, operationsTopic)
+                .read(key, PATIENCE)
+                .map(live -> live.value().utf8().split(" ", -1));
+        String id = Objects.requireNonNull(
+                        Ask.await(admin.describeTopics(List.of(topic)).allTopicNames())
+                                .get(topic))
+                .topicId()
+                .toString();
+        int generation = 0;
+        if (stored.isPresent()) {
+            generation = Integer.parseInt(stored.get()[0]);
+            if (stored.get()[1].equals(id)) {
+                return generation;
+            }
+            generation++;
+            LOG.warn("Topic was deleted and created again: topic={} generation={}", topic, generation);
+        }
+        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+            Ask.await(producer.send(new ProducerRecord<>(
+                    operationsTopic,
+                    key.array(),
+                    Bytes.utf8(generation + " " + id).array())));
+        }
+        return generation;
+    }
+}

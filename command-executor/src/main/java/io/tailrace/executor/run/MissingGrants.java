@@ -1,0 +1,72 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.OneLine;
+import io.tailrace.contract.redact.Veil;
+import io.tailrace.contract.retry.ErrorTrail;
+import io.tailrace.executor.claim.Until;
+import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Names whose handlers lack a database privilege. Their rows wait without using an attempt, and the executor is not ready. Thread-safe. */
+public final class MissingGrants {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MissingGrants.class);
+
+    private static final String ERROR_CLASS = "MissingPrivilege";
+
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(10);
+
+    /** A refusal that does not recur within this time is over: its row was cancelled, or has moved to another executor. */
+    private static final Duration EXPIRY = Duration.ofMinutes(1);
+
+    /** The last refusal of each name. */
+    private final Map<String, Refusal> refusals = new ConcurrentHashMap<>();
+
+    private record Refusal(UUID row, String detail, long atNanos) {}
+
+    static Decision waitFor(SQLException refusal, Veil veil) {
+        String message =
+                veil.over(String.valueOf(refusal.getMessage())) + "; GRANT that privilege to the handler's role";
+        return new Decision.Wait(0, Until.after(RETRY_AFTER), ErrorTrail.of(ERROR_CLASS, message), Outcome.UNAVAILABLE);
+    }
+
+    /** A row was stamped as waiting, for any reason. */
+    void waits(UUID row, String name, @Nullable ErrorTrail trail) {
+        if (trail == null || !trail.errorClass().equals(ERROR_CLASS)) {
+            return;
+        }
+        expire();
+        String detail = "the handler of " + OneLine.of(name) + " lacks a privilege: " + OneLine.whole(trail.message());
+        if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
+            LOG.warn("Rows wait and use no attempt, {}: rowId={}", detail, row);
+        }
+    }
+
+    void completed(UUID row, String name) {
+        Refusal last = refusals.get(name);
+        if (last != null && last.row().equals(row) && refusals.remove(name, last)) {
+            LOG.info("The handler has its privilege now: name={}", OneLine.of(name));
+        }
+    }
+
+    /** Ready, or one of the refusals. */
+    public Health health() {
+        expire();
+        return refusals.values().stream()
+                .findFirst()
+                .map(refusal -> new Health(Health.State.WAITING, refusal.detail()))
+                .orElseGet(() -> new Health(Health.State.READY, ""));
+    }
+
+    private void expire() {
+        refusals.values().removeIf(refusal -> System.nanoTime() - refusal.atNanos() > EXPIRY.toNanos());
+    }
+}

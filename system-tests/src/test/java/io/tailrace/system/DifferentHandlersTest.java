@@ -1,0 +1,68 @@
+package io.tailrace.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** Executors with different handlers share the commands of one source. */
+@RealParts
+class DifferentHandlersTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @Test
+    void eachCommandReachesItsHandlerInTheOrderOfItsKey(Stack stack) throws Exception {
+        App app = App.on(stack);
+        List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");
+        List<String> keys = List.of("a", "b");
+        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.with("executor.on-missing-handler", "dead"));
+                CommandExecutor billing = executor(pipeline, "shop.bill");
+                CommandExecutor mail = executor(pipeline, "shop.mail")) {
+            billing.start();
+            mail.start();
+            pipeline.start(Stage.ROUTER, Stage.ENGINE);
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .until(() -> billing.health().isReady() && mail.health().isReady());
+
+            for (String key : keys) {
+                for (int n = 0; n < names.size(); n++) {
+                    String name = names.get(n);
+                    String payload = "{\"n\":" + n + "}";
+                    app.transact(connection -> App.command(connection, name, key, payload));
+                }
+            }
+
+            String count = "SELECT count(*) FROM " + App.COMMANDS + " WHERE ";
+            Awaitility.await().atMost(PATIENCE).until(() -> app.number(count + "status = 'PENDING'") == 0);
+            for (String key : keys) {
+                assertThat(app.effectsOf(key))
+                        .as(key)
+                        .hasSize(4)
+                        .doesNotHaveDuplicates()
+                        .isSorted();
+            }
+            assertThat(app.number(count + "status = 'COMPLETED' AND attempts > 0"))
+                    .isZero();
+            assertThat(app.number(count + "reason = 'handler-missing'")).isEqualTo(keys.size());
+        }
+    }
+
+    private static CommandExecutor executor(Pipeline pipeline, String name) {
+        return new CommandExecutor(
+                pipeline.config(),
+                Handlers.of(new RecordedInstallationTest.Others(Set.of(name))),
+                new SimpleMeterRegistry(),
+                Clock.systemUTC());
+    }
+}
