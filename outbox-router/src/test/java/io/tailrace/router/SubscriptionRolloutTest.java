@@ -1,5 +1,7 @@
 package io.tailrace.router;
 
+import java.util.Map;
+import io.tailrace.contract.config.KafkaConfig;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -79,7 +81,9 @@ class SubscriptionRolloutTest {
         TailraceConfig whole = new TailraceConfig(
                 config.namespace(),
                 config.sources(),
-                config.kafka(),
+                // A static member keeps its partitions until its session ends, 45 s by default.
+                new KafkaConfig(
+                        stack.bootstrapServers(), Map.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "500")),
                 config.topics(),
                 config.outbox(),
                 config.engine(),
