@@ -1,5 +1,7 @@
 package io.tailrace.contract.redact;
 
+import java.io.ByteArrayOutputStream;
+import java.util.BitSet;
 import io.tailrace.contract.redact.SecretPath.Element;
 import io.tailrace.contract.redact.SecretPath.Field;
 import io.tailrace.contract.redact.SecretPath.Step;
@@ -25,7 +27,7 @@ final class JsonCutter {
     private static final int DEEPEST = 1_000;
 
     private final byte[] in;
-    private final List<int[]> cuts = new ArrayList<>();
+    private final BitSet cuts = new BitSet();
     private final Set<String> values = new LinkedHashSet<>();
     private int at;
     private int depth;
@@ -62,10 +64,10 @@ final class JsonCutter {
     /**
      * Where the secrets stand.
      *
-     * @param ranges from and to of each value, in order, apart from one another
-     * @param values the texts and numbers in them
+     * @param ranges a bit for each byte of a secret value; two values never touch
+     * @param values the texts and numbers in them; incomplete if there are more than {@link Veil#MOST_VALUES}
      */
-    record Found(List<int[]> ranges, Set<String> values) {}
+    record Found(BitSet ranges, Set<String> values) {}
 
     /** @throws Unreadable when no path can be applied */
     static Found find(byte[] json, List<SecretPath> paths) throws Unreadable {
@@ -81,23 +83,16 @@ final class JsonCutter {
     }
 
     /** The same bytes, with others in the place of each range. */
-    static byte[] replace(byte[] in, List<int[]> ranges, byte[] by) {
-        int size = in.length;
-        for (int[] range : ranges) {
-            size += by.length - (range[1] - range[0]);
-        }
-        byte[] out = new byte[size];
+    static byte[] replace(byte[] in, BitSet ranges, byte[] by) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream(in.length);
         int from = 0;
-        int to = 0;
-        for (int[] range : ranges) {
-            System.arraycopy(in, from, out, to, range[0] - from);
-            to += range[0] - from;
-            System.arraycopy(by, 0, out, to, by.length);
-            to += by.length;
-            from = range[1];
+        for (int start = ranges.nextSetBit(0); start >= 0; start = ranges.nextSetBit(from)) {
+            out.write(in, from, start - from);
+            out.writeBytes(by);
+            from = ranges.nextClearBit(start);
         }
-        System.arraycopy(in, from, out, to, in.length - from);
-        return out;
+        out.write(in, from, in.length - from);
+        return out.toByteArray();
     }
 
     /** A name in bytes that are no UTF-8 might be read as a secret's name by one reader and not by another. */
@@ -113,7 +108,7 @@ final class JsonCutter {
         int start = at;
         if (isSecret(leads)) {
             value(List.of(), true);
-            cuts.add(new int[] {start, at});
+            cuts.set(start, at);
         } else {
             value(leads, false);
         }
@@ -140,8 +135,7 @@ final class JsonCutter {
             case '[' -> array(leads, isSecret);
             case '"' -> {
                 string();
-                if (isSecret) {
-                    values.add(raw(start + 1, at - 1));
+                if (isSecret && values.size() <= Veil.MOST_VALUES) { values.add(raw(start + 1, at - 1));
                     values.add(text(start, at));
                 }
             }
@@ -150,8 +144,7 @@ final class JsonCutter {
             case 'n' -> literal("null");
             default -> {
                 number();
-                if (isSecret) {
-                    values.add(raw(start, at));
+                if (isSecret && values.size() <= Veil.MOST_VALUES) { values.add(raw(start, at));
                     values.add(Double.toString(Double.parseDouble(raw(start, at))));
                 }
             }

@@ -21,7 +21,7 @@ public final class Veil {
     private static final int SHORT = 4;
 
     /** Beyond them a text is withheld, and not searched. */
-    private static final int MOST_VALUES = 1_000;
+    static final int MOST_VALUES = 1_000;
 
     /** Many times what is kept of a text, in characters. */
     private static final int MOST_SEARCHED = 256 * 1024;
@@ -35,16 +35,17 @@ public final class Veil {
     }
 
     static Veil of(Collection<String> secrets) {
-        // The longest first: what is left of it after a shorter one would still tell something.
+        // Before blanks are dropped: the collector stops beyond this number, so secrets may be missing.
+if (secrets.size() > MOST_VALUES) {
+return WHOLE;
+}
+// The longest first: what is left of it after a shorter one would still tell something.
         List<String> values = secrets.stream()
                 .filter(value -> !value.isBlank())
                 .distinct()
                 .sorted(Comparator.comparing(String::length).reversed())
                 .toList();
-        if (values.isEmpty()) {
-            return NONE;
-        }
-        return values.size() > MOST_VALUES ? WHOLE : new Veil(values, false);
+        return values.isEmpty() ? NONE : new Veil(values, false);
     }
 
     /** The text without the secrets. To be applied before anything shortens the text: half a secret is not found any more. */
