@@ -154,7 +154,7 @@ public final class Router {
         }
         for (String subscription : around.past().absent().names()) {
             if (releasers.containsKey(subscription)) {
-                around.past().absent().isBack(subscription);
+                around.past().absent().remove(subscription);
                 around.lanes().wakeAll(key -> key.x().equals(subscription), now);
             }
         }
@@ -181,7 +181,7 @@ public final class Router {
     private long untilBack(String subscription, long now) {
         if (around.past().absent().isNews(subscription)) {
             LOG.warn(
-                    "Rows wait for a subscription that is not configured; they go on once it is again: subscription={}",
+                    "Rows wait for a subscription that is not configured; they go on once it is again, or are deleted by 'tailrace subscriptions forget': subscription={}",
                     subscription);
         }
         long missed = around.past().absent().missedFor(subscription, now);

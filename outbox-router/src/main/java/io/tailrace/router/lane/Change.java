@@ -144,6 +144,15 @@ public final class Change {
         rows.put(place, Optional.empty());
     }
 
+    /** Removes rows from the front, as far as the budget goes. Returns whether the lane is gone. */
+    boolean drop(Budget budget) {
+        while (lane != null && budget.take()) {
+            Lanes.leave(this, head(), LaneEvent.Kind.SKIPPED);
+        }
+        write();
+        return lane == null;
+    }
+
     /** All of it, in one go; what is thrown from here on is no row's fault and takes back the transaction. */
     void write() {
         rows.forEach((place, row) -> row.ifPresentOrElse(

@@ -142,6 +142,16 @@ public final class Lanes {
         }
     }
 
+    /** Deletes the lanes of a subscription with their rows, as far as the budget goes. Returns whether all are gone. */
+    public boolean forget(String subscription, long now, Budget budget) {
+        for (LaneKey key : new LaneKeys(stores.lanes())) {
+            if (key.x().equals(subscription) && !Change.of(stores, key, now).drop(budget)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Makes lanes whole after a crash, if their stores are not written in transactions; returns how many were torn. */
     public int mend(long now) {
         return new Mend(stores, now).all();
@@ -346,7 +356,7 @@ public final class Lanes {
                 .with(lane.window().returned(row.place(), stillOpen, wasInFlight)));
     }
 
-    private static void leave(Change change, LaneRow row, Kind why) {
+    static void leave(Change change, LaneRow row, Kind why) {
         Lane lane = change.existing();
         change.remove(row.place());
         if (lane.rows() == 1) {

@@ -9,7 +9,7 @@ import java.util.Set;
 
 /**
  * Subscriptions whose rows wait although they are not configured any more, and since when they are missed. A note goes when its subscription
- * is back. For use by one stream thread at a time.
+ * is back or forgotten. For use by one stream thread at a time.
  */
 public final class AbsentSubscriptions {
 
@@ -56,8 +56,8 @@ public final class AbsentSubscriptions {
         return Math.max(0, now - first);
     }
 
-    /** It is configured again. */
-    public void isBack(String subscription) {
+    /** Deletes the note: the subscription is configured again, or forgotten. */
+public void remove(String subscription) {
         since.remove(subscription);
         store.delete(key(subscription));
     }

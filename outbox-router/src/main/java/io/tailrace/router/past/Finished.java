@@ -76,6 +76,16 @@ public final class Finished {
         store.put(slot(entry.number()), value(entry));
     }
 
+    /** Deletes the entries of a subscription. */
+    public void forget(String subscription) {
+        for (Entry entry : slots) {
+            if (entry != null && (entry.row().startsWith(subscription + ' ') || entry.row().startsWith(LET_GO + subscription + ' '))) {
+                byRow.remove(entry.row());
+                store.delete(slot(entry.number()));
+            }
+        }
+    }
+
     /** Whether a turn is from before its row was done. */
     public boolean isOver(String subscription, String source, String rowId, int turn) {
         return isUpTo(row(subscription, source, rowId), turn);

@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.router.flow.Forgetting;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.deadletter.DeadLetters;
@@ -92,7 +93,7 @@ public record Assembly(
                 around,
                 outbound,
                 new GiveUp(Thrown::isSystemic),
-                new EventFlow(around, decider, events, rules.redaction()),
+                new EventFlow(around, decider, events, rules.redaction(), new Forgetting(around, outbound, subscriptions)),
                 new CommandFlow(around, decider, commands, rules.redaction(), ofCommands, ofEvents, topics.commands()),
                 all);
     }

@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.header.HeaderName;
 import static io.tailrace.contract.config.RoutesConfig.Default.CONTEXT;
 import static io.tailrace.contract.header.HeaderName.ATTEMPT;
 import static io.tailrace.contract.header.HeaderName.BEHIND;
@@ -231,6 +232,37 @@ class WaitsEndTest {
             back.pass(Duration.ofSeconds(1));
             assertThat(back.ids("shop.billing.redelivery")).containsExactly("a");
         }
+    }
+
+    @Test
+    void aSubscriptionThatIsForgottenLeavesEmptyStores() {
+        Headers forget = Headers.empty().with(KIND, "control").with(CONTROL, "forget").with(HeaderName.SUBSCRIPTION, Rig.SUBSCRIPTION);
+        CopiedStores left;
+        try (Rig rig = new Rig(CONTEXT)) {
+            answerOfSubscription(rig, Kind.DEAD, "stopped", 1);
+            answerOfSubscription(rig, Kind.DONE, "done", 2);
+            for (int row = 3; row < 510; row++) {
+                answerOfSubscription(rig, Kind.FAILED, "k", row);
+            }
+            rig.answer(Kind.FAILED, "command", "k", 1, "1:1", Map.of(WAIT, FOR_EVER));
+            rig.pipe(rig.topics.retry("events"), forget, "forget-0", null);
+            assertThat(rig.stored("parked")).as("still configured").isEqualTo(509);
+            left = rig.copy();
+        }
+        try (Rig rig = new Rig(left, new Rig.Instance(List.of(), Rig.MAX_BYTES, true))) {
+            rig.pass(Duration.ofMinutes(1));
+            rig.pipe(rig.topics.retry("events"), forget, "forget-0", null);
+            assertThat(rig.stored("parked")).as("the command").isEqualTo(1);
+            assertThat(rig.stored("past")).as("the task's clock").isEqualTo(1);
+            rig.answer(Kind.DONE, "command", "k", 1, "1:1", Map.of());
+            isEmpty(rig);
+        }
+    }
+
+    private static void answerOfSubscription(Rig rig, Kind kind, String key, int row) {
+        Headers answer = Rig.raw("row" + row, "sales.subscribed", key, kind)
+                .with(SEQ, "1:" + row).with(PLACE, "1:" + row).with(TURN, "1").with(WAIT, "10000").with(HALTS, "true");
+        rig.pipe(rig.topics.retry(Rig.SUBSCRIPTION), answer, key, "payload");
     }
 
     /** Without transactions a crash may keep one write of a change and lose another: any of them. */
