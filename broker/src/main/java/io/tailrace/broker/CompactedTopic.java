@@ -1,5 +1,6 @@
 package io.tailrace.broker;
 
+import java.util.function.IntPredicate;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -89,14 +90,21 @@ public final class CompactedTopic {
      * @param keep what is needed of a record; empty if nothing
      */
     public <T> Map<Bytes, T> read(Duration patience, Function<Live, Optional<T>> keep) {
+        Map<Bytes, T> kept = new LinkedHashMap<>();
+        scan(partition -> true, patience, record -> apply(kept, record, keep));
+        return kept;
+    }
+
+    /** Passes on every committed record of some partitions, including tombstones and records that compaction has not removed yet. */
+    public void scan(IntPredicate wanted, Duration patience, Consumer<ConsumerRecord<byte[], byte[]>> reader) {
         try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
-            List<TopicPartition> partitions = partitions(consumer);
+            List<TopicPartition> partitions = partitions(consumer).stream()
+                    .filter(partition -> wanted.test(partition.partition()))
+                    .toList();
             Map<TopicPartition, Long> ends = highWatermarks(partitions);
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
-            Map<Bytes, T> kept = new LinkedHashMap<>();
-            readTo(consumer, ends, patience, record -> apply(kept, record, keep));
-            return kept;
+            readTo(consumer, ends, patience, reader);
         }
     }
 

@@ -29,7 +29,7 @@ final class DeadLetterSelection {
     @Option(
             names = "--id",
             paramLabel = "<row id>",
-            description = "These rows; comma-separated, or given more than once.")
+            description = "These row ids or letter ids; comma-separated, or given more than once.")
     private List<String> ids = List.of();
 
     @Option(names = "--reason", paramLabel = "<reason>", description = "Parked for this reason, such as no-route.")

@@ -1,5 +1,7 @@
 package io.tailrace.cli;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetter;
@@ -67,17 +69,20 @@ final class DlqListVerb implements Callable<Integer> {
         List<String> of = selection.of(read);
         var selected = asked.ofSources(config.limitedTo(read));
         DeadLetters deadLetters = new DeadLetters(read);
-        List<Row> rows = new ArrayList<>();
+        Map<Head, Optional<Halt>> listed = new LinkedHashMap<>();
         List<String> more = new ArrayList<>();
         for (String x : of) {
             Page page = page(deadLetters, x, selected);
             List<DeadLetter> letters = page.heads().stream().map(Head::letter).toList();
             Halts halts = deadLetters.halts(letters);
-            page.heads().forEach(head -> rows.add(row(head, halts.at(head.letter()), output.isJson())));
+            page.heads().forEach(head -> listed.put(head, halts.at(head.letter())));
             tell(output, halts);
             page.next().ifPresent(next -> more.add("--of %s --after %s".formatted(x, next)));
         }
-        output.list(rows, "no dead letters");
+        boolean withLetterIds = output.isJson() || listed.keySet().stream().map(Head::letter).anyMatch(letter -> !letter.key().equals(letter.rowId()));
+List<Row> rows = new ArrayList<>();
+listed.forEach((head, halt) -> rows.add(row(head, halt, output.isJson(), withLetterIds)));
+output.list(rows, "no dead letters");
         more.forEach(next -> output.err().println("there are more: " + next));
         return Exit.DONE;
     }
@@ -100,7 +105,7 @@ final class DlqListVerb implements Callable<Integer> {
         }
     }
 
-    static Row row(Head head, Optional<Halt> halt, boolean whole) {
+    static Row row(Head head, Optional<Halt> halt, boolean whole, boolean withLetterId) {
         DeadLetter letter = head.letter();
         Row row = new Row()
                 .with("of", letter.x())
@@ -119,6 +124,9 @@ final class DlqListVerb implements Callable<Integer> {
                     .with("place", letter.place().map(Object::toString))
                     .with("payloadBytes", head.payloadBytes());
         }
-        return row.with("error", letter.errorMessage());
+        if (withLetterId) {
+row.with("letter", letter.letterId());
+}
+return row.with("error", letter.errorMessage());
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.operations.Selection;
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -54,7 +55,7 @@ final class DlqShowVerb implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
-    @Parameters(paramLabel = "<row id>", description = "The row.")
+    @Parameters(paramLabel = "<row id>", description = "The row id, or a letter id.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private String rowId;
 
@@ -67,7 +68,7 @@ final class DlqShowVerb implements Callable<Integer> {
         DeadLetters deadLetters = new DeadLetters(read);
         List<DeadLetter> found = new ArrayList<>();
         for (String x : DeadLetterSelection.everyX(read)) {
-            deadLetters.find(x, rowId).ifPresent(found::add);
+            found.addAll(deadLetters.list(x, Selection.ofRows(Set.of(rowId))));
         }
         if (found.isEmpty()) {
             throw new VerbFailed("no dead letter of row " + rowId);
@@ -89,7 +90,7 @@ final class DlqShowVerb implements Callable<Integer> {
 
     private Row row(DeadLetter letter, Optional<Halt> halt, SecretPaths secrets) {
         Headers headers = secrets.cut(letter.headers());
-        Row row = DlqListVerb.row(new DeadLetters.Head(letter, letter.value().length()), halt, true)
+        Row row = DlqListVerb.row(new DeadLetters.Head(letter, letter.value().length()), halt, true, true)
                 .with("payload", letter.payload().name().toLowerCase(java.util.Locale.ROOT));
         if (output.isJson()) {
             row.with("headers", headers(headers));

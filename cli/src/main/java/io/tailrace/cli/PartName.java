@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.operations.DeadLetterGuard;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
@@ -24,7 +25,7 @@ enum PartName {
     ROUTER {
         @Override
         Part make(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock) {
-            return new OutboxRouter(config, metrics, clock);
+            return new DeadLetterGuard(new OutboxRouter(config, metrics, clock), config);
         }
     },
     EXECUTOR {

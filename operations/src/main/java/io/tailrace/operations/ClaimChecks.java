@@ -1,5 +1,8 @@
 package io.tailrace.operations;
 
+import java.util.stream.Collectors;
+import java.util.HashSet;
+import java.util.Set;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
@@ -35,7 +38,10 @@ final class ClaimChecks implements AutoCloseable {
 
     private final Map<String, Found> found = new HashMap<>();
 
-    private final RawCopies raw;
+    /** Keys of letters whose payload is taken from the raw topic, where an offset tells apart rows that share an id. */
+private final Set<String> fromRaw = new HashSet<>();
+
+private final RawCopies raw;
 
     /** By {@code ce_source}: why nothing can be read there. */
     private final Map<String, String> troubles = new HashMap<>();
@@ -51,6 +57,7 @@ final class ClaimChecks implements AutoCloseable {
     /** Looks at the rows of those letters that lack their payload. Nobody else's replay depends on whether that works. */
     List<DeadLetter> look(List<DeadLetter> letters) {
         found.clear();
+fromRaw.clear();
         troubles.clear();
         Map<String, List<DeadLetter>> claims = new LinkedHashMap<>();
         for (DeadLetter letter : letters) {
@@ -62,21 +69,23 @@ final class ClaimChecks implements AutoCloseable {
         }
         tooSmall = claims.isEmpty() ? "" : topicsThatAreTooSmall(letters.get(0).x());
         claims.forEach(this::look);
-        letters.stream().filter(this::isLookedForInTheRawTopic).forEach(this::lookInTheRawTopic);
+        Set<String> shared = letters.stream().filter(letter -> !letter.key().equals(letter.rowId())).map(DeadLetter::rowId).collect(Collectors.toSet());
+letters.stream().filter(letter -> isLookedForInTheRawTopic(letter, shared)).forEach(this::lookInTheRawTopic);
         return letters;
     }
 
-    private boolean isLookedForInTheRawTopic(DeadLetter letter) {
+    private boolean isLookedForInTheRawTopic(DeadLetter letter, Set<String> sharedIds) {
         return letter.needsItsRow()
                 && sources.containsKey(letter.source())
                 && !troubles.containsKey(letter.source())
-                && found(letter).rows() == 0;
+                && (found(letter).rows() != 1 || sharedIds.contains(letter.rowId()));
     }
 
     private void lookInTheRawTopic(DeadLetter letter) {
         raw.find(letter).ifPresent(content -> {
             Bytes payload = content.payload();
-            found.put(letter.rowId(), new Found(1, payload == null ? 0 : payload.length()));
+            fromRaw.add(letter.key());
+found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
         });
     }
 
@@ -105,7 +114,7 @@ final class ClaimChecks implements AutoCloseable {
     Optional<DeadLetter> redeemed(DeadLetter letter) {
         EventRows rows = Objects.requireNonNull(sources.get(letter.source()));
         return CommandRows.uuid(letter.rowId())
-                .flatMap(id -> rows.content(letter))
+                .filter(id -> !fromRaw.contains(letter.key())).flatMap(id -> rows.content(letter))
                 .or(() -> raw.find(letter))
                 .flatMap(content -> redeemed(letter, content));
     }
@@ -132,7 +141,7 @@ final class ClaimChecks implements AutoCloseable {
                 payload,
                 letter.partition(),
                 letter.offset(),
-                letter.writtenAtMs());
+                letter.writtenAtMs(), letter.key());
     }
 
     private Optional<Row> refusal(DeadLetter letter, int payloadBytes) {
@@ -193,7 +202,7 @@ final class ClaimChecks implements AutoCloseable {
     }
 
     private Found found(DeadLetter letter) {
-        return found.getOrDefault(letter.rowId(), Found.NOTHING);
+        return found.getOrDefault(letter.key(), Found.NOTHING);
     }
 
     @Override

@@ -66,7 +66,7 @@ final class CommandLetters {
                         .filter(CommandLetters::mayBeRequeued)
                         .map(row -> records.requeue(row.letter()))
                         .toList());
-                judged.forEach(row -> outcomes.put(row.letter().rowId(), requeued(row)));
+                judged.forEach(row -> outcomes.put(row.letter().letterId(), requeued(row)));
             }
             return cleared(outcomes, order, batchRows);
         } catch (KafkaException | OperationFailed failed) {
@@ -79,13 +79,13 @@ final class CommandLetters {
     private Report cleared(Map<String, Row> outcomes, Order order, int batchRows) {
         Set<String> toClear = outcomes.values().stream()
                 .filter(row -> row.outcome() == Outcome.WOULD_CLEAR)
-                .map(row -> row.letter().rowId())
+                .map(row -> row.letter().letterId())
                 .collect(toSet());
         if (toClear.isEmpty()) {
             return new Report(order, List.copyOf(outcomes.values()), 0, Ending.COMPLETE);
         }
         Report cleared = clear(toClear, order, batchRows);
-        cleared.rows().forEach(row -> outcomes.put(row.letter().rowId(), row));
+        cleared.rows().forEach(row -> outcomes.put(row.letter().letterId(), row));
         if (cleared.ending() == Ending.COMPLETE) {
             // Another operator took the rest away before it was read again.
             outcomes.replaceAll((id, row) -> row.outcome() == Outcome.WOULD_CLEAR ? cleared(row) : row);

@@ -16,15 +16,16 @@ import java.util.Optional;
  * A row that was parked, as its dead letter tells it.
  *
  * @param x {@code events}, {@code commands} or a subscription
- * @param rowId the id of the row, as text: whatever stands in the key of the record
+ * @param rowId the id of the row, as text; several rows may share it
  * @param headers all of them, business and delivery
  * @param value the payload, or nothing when {@link #payload()} says so
  * @param partition of the dead letter topic
  * @param offset in that partition
  * @param writtenAtMs when the dead letter was written, milliseconds since 1970
+ * @param key of its tombstone: the row id, or the {@link #letterId()} once a later record has used the row id. Unique within one listing
  */
 public record DeadLetter(
-        String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs) {
+        String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs, String key) {
 
     /** What the value is to the payload of the row. */
     public enum Payload {
@@ -39,13 +40,27 @@ public record DeadLetter(
     static final Comparator<DeadLetter> IN_ORDER = Comparator.comparing(DeadLetter::source)
             .thenComparing(DeadLetter::placeOrFirst)
             .thenComparing(DeadLetter::writtenAtMs)
-            .thenComparing(DeadLetter::rowId);
+            .thenComparing(DeadLetter::key);
 
     public DeadLetter {
         Objects.requireNonNull(x, "x");
         Objects.requireNonNull(rowId, "rowId");
         Objects.requireNonNull(headers, "headers");
         Objects.requireNonNull(value, "value");
+    }
+
+    /** A letter that is keyed by its row id. */
+    public DeadLetter(String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs) {
+        this(x, rowId, headers, value, partition, offset, writtenAtMs, rowId);
+    }
+
+    /** Names this letter alone, even if several rows share its row id. It never changes, and is accepted wherever a row id is. */
+    public String letterId() {
+        return LetterIds.of(x, rowId, headers);
+    }
+
+    DeadLetter withKey(String other) {
+        return new DeadLetter(x, rowId, headers, value, partition, offset, writtenAtMs, other);
     }
 
     static DeadLetter of(String x, Live live) {
@@ -62,8 +77,8 @@ public record DeadLetter(
     }
 
     private static DeadLetter of(String x, Live live, Headers headers, Bytes value) {
-        return new DeadLetter(
-                x, live.key().utf8(), headers, value, live.partition(), live.offset(), live.timestampMs());
+        String key = live.key().utf8();
+return new DeadLetter(x, LetterIds.rowId(key), headers, value, live.partition(), live.offset(), live.timestampMs(), key);
     }
 
     /** Event or command name; empty when the row has none that could be read. */

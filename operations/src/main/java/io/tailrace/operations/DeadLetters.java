@@ -1,5 +1,7 @@
 package io.tailrace.operations;
 
+import java.util.function.Predicate;
+import java.util.function.Function;
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.CompactedTopic.Live;
 import io.tailrace.broker.RecordsByOffset;
@@ -34,7 +36,7 @@ import org.apache.kafka.common.KafkaException;
 /**
  * The dead letters of a namespace: what is parked, why, and the way back.
  *
- * <p><b>Events and subscriptions.</b> The live set of the compacted topic is the set of dead letters. A replay writes, in one Kafka
+ * <p><b>Events and subscriptions.</b> The live set of the topic ({@link LetterLog}) is the set of dead letters. A replay writes, in one Kafka
  * transaction per batch, the replay records to the retry topic and the tombstones to the dead letter topic. All replays of one
  * topic share one transactional id, and the live set is read only <em>after</em> {@code initTransactions()}: by then the
  * transactions of every operator before have ended and none of them can commit another. So
@@ -62,7 +64,7 @@ public final class DeadLetters {
     private static final int MOST_EXPIRED = 50_000;
 
     /** Longer than the transactions of those who write dead letters may stay open. */
-    private static final Duration PATIENCE = Duration.ofSeconds(75);
+    static final Duration PATIENCE = Duration.ofSeconds(75);
 
     private static final String SUPERSEDED =
             "its row died again meanwhile, and the newer dead letter stays: replay that one";
@@ -93,18 +95,15 @@ public final class DeadLetters {
      * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException when {@code x} has no dead letter topic
      */
     public List<DeadLetter> list(String x, Selection selection) {
-        Collection<DeadLetter> selected = topic(x).read(
-                        PATIENCE, live -> Optional.of(DeadLetter.of(x, live)).filter(selection::takes))
-                .values();
-        return selected.stream()
+        return read(x, live -> Optional.of(DeadLetter.of(x, live)).filter(selection::takes)).live(DeadLetter::withKey).stream()
                 .sorted(DeadLetter.IN_ORDER)
                 .limit(selection.limit())
                 .toList();
     }
 
-    private CompactedTopic topic(String x) {
-        return new CompactedTopic(kafka, topics.deadLetters(x));
-    }
+    private <T> LetterLog<T> read(String x, Function<Live, Optional<T>> keep) {
+return LetterLog.read(new CompactedTopic(kafka, topics.deadLetters(x)), x, PATIENCE, keep);
+}
 
     /**
      * A dead letter without its payload.
@@ -116,16 +115,16 @@ public final class DeadLetters {
 
         static Head of(String x, Live live) {
             return new Head(DeadLetter.headOf(x, live), live.value().length());
-        }
+}
+
+Head withKey(String key) {
+return new Head(letter.withKey(key), payloadBytes);
+}
     }
 
     /** As {@link #list}, without payloads: what it takes in memory does not depend on them. */
     public List<Head> heads(String x, Selection selection) {
-        return sorted(
-                topic(x).read(
-                                PATIENCE,
-                                live -> Optional.of(Head.of(x, live)).filter(head -> selection.takes(head.letter())))
-                        .values(),
+        return sorted(read(x, live -> Optional.of(Head.of(x, live)).filter(head -> selection.takes(head.letter()))).live(Head::withKey),
                 selection);
     }
 
@@ -142,8 +141,7 @@ public final class DeadLetters {
 
     /** The ids of all rows that have a dead letter. */
     public Set<String> rowIds(String x) {
-        return Set.copyOf(
-                topic(x).read(PATIENCE, live -> Optional.of(live.key().utf8())).values());
+        return Set.copyOf(read(x, live -> Optional.of(true)).live((any, key) -> LetterIds.rowId(key)));
     }
 
     /**
@@ -179,22 +177,16 @@ public final class DeadLetters {
     }
 
     private List<DeadLetter> expired(String x, Selection selection, Instant before) {
-        AtomicInteger kept = new AtomicInteger();
-        return topic(x)
-                .read(PATIENCE, live -> {
-                    DeadLetter letter = DeadLetter.headOf(x, live);
-                    boolean isMeant = selection.takes(letter) && letter.lastMomentMs() < before.toEpochMilli();
-                    return Optional.of(letter).filter(any -> isMeant && kept.incrementAndGet() <= MOST_EXPIRED);
-                })
-                .values()
-                .stream()
-                .sorted(DeadLetter.IN_ORDER)
-                .toList();
+        // The limit applies after the read: letters that were removed stay in the topic until it is compacted.
+        Predicate<DeadLetter> isOld = letter -> selection.takes(letter) && letter.lastMomentMs() < before.toEpochMilli();
+        Set<String> ids = read(x, live -> Optional.of(DeadLetter.of(x, live)).filter(isOld).map(DeadLetter::letterId))
+                .live((id, key) -> id).stream().limit(MOST_EXPIRED).collect(Collectors.toSet());
+        return ids.isEmpty() ? List.of() : withoutPayloads(x, Selection.ofRows(ids)).stream().filter(isOld).toList();
     }
 
-    /** One dead letter. */
+    /** One dead letter, by row id or letter id; the last one written if several share the row id. */
     public Optional<DeadLetter> find(String x, String rowId) {
-        return topic(x).read(Bytes.utf8(rowId), PATIENCE).map(live -> DeadLetter.of(x, live));
+        return list(x, Selection.ofRows(Set.of(rowId))).stream().max(Comparator.comparing(DeadLetter::offset));
     }
 
     /**
@@ -233,7 +225,7 @@ public final class DeadLetters {
             public List<Step> of(List<DeadLetter> batch) {
                 Map<String, DeadLetter> whole = whole(x, batch, letters);
                 return batch.stream()
-                        .map(head -> Optional.ofNullable(whole.get(head.rowId()))
+                        .map(head -> Optional.ofNullable(whole.get(head.letterId())).map(letter -> letter.withKey(head.key()))
                                 .map(letter -> step(
                                         letter,
                                         checks,
@@ -246,7 +238,7 @@ public final class DeadLetters {
 
             @Override
             public long weight(DeadLetter letter) {
-                return checks.weight(letter) + looked.payloadBytes().getOrDefault(letter.rowId(), 0);
+                return checks.weight(letter) + looked.payloadBytes().getOrDefault(letter.key(), 0);
             }
         });
     }
@@ -304,7 +296,7 @@ public final class DeadLetters {
         return new HaltedKeys(config).look(letters);
     }
 
-    /** These letters with payload and stack, by row; without those that have a newer one meanwhile. */
+    /** These letters with payload and stack, by letter id; without those that have a newer one meanwhile. */
     private static Map<String, DeadLetter> whole(String x, List<DeadLetter> heads, RecordsByOffset letters) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
         heads.forEach(head -> offsets.computeIfAbsent(head.partition(), partition -> new TreeSet<>())
@@ -312,11 +304,11 @@ public final class DeadLetters {
         return offsets.entrySet().stream()
                 .flatMap(partition -> letters.at(partition.getKey(), partition.getValue()).stream())
                 .map(record -> DeadLetter.of(x, Live.of(record)))
-                .collect(Collectors.toMap(DeadLetter::rowId, letter -> letter));
+                .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
     }
 
     /**
-     * What was looked up of the letters that are meant, by row.
+     * What was looked up of the letters that are meant, by {@link DeadLetter#key()}.
      *
      * @param newer rows of its key that went before it
      * @param payloadBytes what its payload takes
@@ -324,31 +316,32 @@ public final class DeadLetters {
     private record Looked(Map<String, Newer> newer, Map<String, Integer> payloadBytes) {
 
         Newer newerThan(DeadLetter letter) {
-            return newer.getOrDefault(letter.rowId(), Newer.NONE);
+            return newer.getOrDefault(letter.key(), Newer.NONE);
         }
     }
 
     /** The letters that are meant, without payloads, and of each its size and how many newer rows went before it. */
     private List<DeadLetter> live(String x, Selection selection, Looked looked) {
-        // Those that are not selected keep their key alone.
-        Map<Bytes, Optional<Head>> all = topic(x).read(PATIENCE, live -> {
+        // Of letters that are not selected only the id is kept.
+        record Kept(String id, Optional<Head> head) {}
+        LetterLog<Kept> all = read(x, live -> {
             Head head = Head.of(x, live);
-            return Optional.of(selection.takes(head.letter()) ? Optional.of(head) : Optional.empty());
+            return Optional.of(new Kept(head.letter().letterId(), Optional.of(head).filter(any -> selection.takes(head.letter()))));
         });
-        List<Head> heads =
-                sorted(all.values().stream().flatMap(Optional::stream).toList(), selection);
+        List<Optional<Head>> selected = all.live((kept, key) -> kept.head().map(head -> head.withKey(key)));
+        List<Head> heads = sorted(selected.stream().flatMap(Optional::stream).toList(), selection);
         List<DeadLetter> meant = heads.stream().map(Head::letter).toList();
         looked.payloadBytes().clear();
-        heads.forEach(head -> looked.payloadBytes().put(head.letter().rowId(), head.payloadBytes()));
+        heads.forEach(head -> looked.payloadBytes().put(head.letter().key(), head.payloadBytes()));
         looked.newer().clear();
         looked.newer()
                 .putAll(new NewerRows(config)
-                        .look(meant, all.keySet().stream().map(Bytes::utf8).collect(Collectors.toSet())));
+                        .look(meant, Set.copyOf(all.live((kept, key) -> kept.id()))));
         // What a subscription has handled since stands in its inbox, which is not looked at.
         meant.stream()
                 .filter(letter ->
                         letter.isOfSubscription() && letter.orderingKey().isPresent())
-                .forEach(letter -> looked.newer().put(letter.rowId(), new Newer(0, false)));
+                .forEach(letter -> looked.newer().put(letter.key(), new Newer(0, false)));
         return meant;
     }
 

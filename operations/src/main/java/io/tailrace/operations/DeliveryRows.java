@@ -1,5 +1,9 @@
 package io.tailrace.operations;
 
+import org.apache.kafka.common.KafkaException;
+import java.util.stream.Collectors;
+import java.util.Set;
+import java.util.function.Supplier;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Replay.Outcome;
 import io.tailrace.operations.Replay.Report;
@@ -38,17 +42,18 @@ final class DeliveryRows {
     }
 
     /** Gives up the rows of those letters that are gone; what was done is told, also when a database cannot be reached for this. */
-    Report giveUp(String subscription, Report report) {
-        try {
+    Report giveUp(String subscription, Report report, Supplier<List<DeadLetter>> remaining) { try {
+// Events of one source with one id share an inbox row. It stays DEAD while one of them can be replayed.
+Set<List<String>> needed = remaining.get().stream().map(letter -> List.of(letter.source(), letter.rowId())).collect(Collectors.toSet());
             change(
                     "giving up deliveries",
                     GIVE_UP,
                     subscription,
                     report.rows().stream()
                             .filter(row -> row.outcome() == Outcome.CLEARED)
-                            .map(Row::letter));
+                            .map(Row::letter).filter(letter -> !needed.contains(List.of(letter.source(), letter.rowId()))));
             return report;
-        } catch (OperationFailed failed) {
+        } catch (KafkaException | OperationFailed failed) {
             return new Report(
                     report.order(),
                     report.rows(),

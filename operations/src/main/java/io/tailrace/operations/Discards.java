@@ -52,25 +52,25 @@ final class Discards {
         if (letters.isEmpty()) {
             return nothing(order);
         }
-        if (x.equals(Topics.COMMANDS)) {
-            return commands.discard(letters, order, BATCH_ROWS);
+        Selection exact = selection.narrowedTo(letters);
+if (x.equals(Topics.COMMANDS)) { return commands.discard(letters, order, BATCH_ROWS);
         }
         if (order.dryRun()) {
             return new Report(order, discardable(letters), 0, Ending.COMPLETE);
         }
         ReplayRecords records = new ReplayRecords(config, order);
         Report report = transactions.run(
-                x, order, BATCH_ROWS, () -> live.apply(x, selection), batch -> steps(x, batch, records));
+                x, order, BATCH_ROWS, () -> live.apply(x, exact), batch -> steps(x, batch, records));
         return withRows(x, report);
     }
 
     private List<Step> steps(String x, List<DeadLetter> batch, ReplayRecords records) {
         Set<String> foreign = foreign(x, batch);
         if (!x.equals(Topics.EVENTS)) {
-            deliveries.goOn(x, batch.stream().filter(letter -> !foreign.contains(letter.rowId())));
+            deliveries.goOn(x, batch.stream().filter(letter -> !foreign.contains(letter.key())));
         }
         return batch.stream()
-                .map(letter -> foreign.contains(letter.rowId())
+                .map(letter -> foreign.contains(letter.key())
                         ? new Step(LettersBySource.foreign(letter), List.of())
                         : new Step(new Row(letter, Outcome.CLEARED, DISCARDED), records.discard(letter, DISCARDED)))
                 .toList();
@@ -86,7 +86,7 @@ final class Discards {
     private List<Row> discardable(List<DeadLetter> letters) {
         HaltedKeys.Seen seen = new HaltedKeys(config).judge(letters);
         return letters.stream()
-                .map(letter -> seen.foreign().contains(letter.rowId())
+                .map(letter -> seen.foreign().contains(letter.key())
                         ? LettersBySource.foreign(letter)
                         : new Row(
                                 letter,
@@ -114,7 +114,10 @@ final class Discards {
         if (x.equals(Topics.COMMANDS)) {
             return commands.expire(letters, order, BATCH_ROWS);
         }
-        Set<String> rowIds = letters.stream().map(DeadLetter::rowId).collect(Collectors.toSet());
+        if (order.dryRun()) {
+return new Report(order, letters.stream().map(letter -> new Row(letter, Outcome.WOULD_CLEAR, EXPIRED)).toList(), 0, Ending.COMPLETE);
+}
+Set<String> rowIds = letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet());
         ReplayRecords records = new ReplayRecords(config, order);
         Supplier<List<DeadLetter>> again = () -> passable(old.apply(rowIds));
         Report report = transactions.run(x, order, BATCH_ROWS, again, batch -> {
@@ -140,7 +143,7 @@ final class Discards {
     private List<DeadLetter> passable(List<DeadLetter> old) {
         HaltedKeys.Seen seen = new HaltedKeys(config).judge(old);
         return old.stream()
-                .filter(letter -> !seen.foreign().contains(letter.rowId())
+                .filter(letter -> !seen.foreign().contains(letter.key())
                         && seen.halts().at(letter).isEmpty()
                         && (seen.halts().isComplete() || letter.orderingKey().isEmpty()))
                 .toList();
@@ -148,7 +151,11 @@ final class Discards {
 
     /** An event has no row of its own that could be given up; what a subscription has of one is its delivery. */
     private Report withRows(String x, Report report) {
-        return x.equals(Topics.EVENTS) ? report : deliveries.giveUp(x, report);
+        if (x.equals(Topics.EVENTS) || report.rows().isEmpty()) {
+            return report;
+        }
+        Set<String> rowIds = report.rows().stream().map(row -> row.letter().rowId()).collect(Collectors.toSet());
+        return deliveries.giveUp(x, report, () -> live.apply(x, Selection.ofRows(rowIds)));
     }
 
     private static Report nothing(Order order) {

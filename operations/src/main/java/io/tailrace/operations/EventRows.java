@@ -41,11 +41,11 @@ final class EventRows {
             "t.id = ? AND t.event_name = ? AND t.ordering_key IS NOT DISTINCT FROM ? AND t.tenant_id IS NOT DISTINCT FROM ?";
 
     private static final String SIZES = """
-            SELECT t.id, count(*), max(coalesce(octet_length(t.payload::text), octet_length(t.payload_binary), 0))
-            FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) l (id, name, key, tenant)
+            SELECT l.letter, count(*), max(coalesce(octet_length(t.payload::text), octet_length(t.payload_binary), 0))
+            FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[], ?::text[]) l (id, name, key, tenant, letter)
             JOIN %s t ON t.id = l.id AND t.event_name = l.name
                 AND t.ordering_key IS NOT DISTINCT FROM l.key AND t.tenant_id IS NOT DISTINCT FROM l.tenant
-            GROUP BY t.id""";
+            GROUP BY l.letter""";
 
     /**
      * What of a row its dead letter may lack.
@@ -66,7 +66,7 @@ final class EventRows {
         this.table = source.tables().qualified(source.tables().outbox());
     }
 
-    /** By row id; what is not in it is not in the table. */
+    /** By {@link DeadLetter#key()}; what is not in it is not in the table. */
     Map<String, Found> look(Collection<DeadLetter> letters) {
         return database.call("looking at " + table, connection -> {
             Map<String, Found> found = new HashMap<>();
@@ -75,6 +75,7 @@ final class EventRows {
                 statement.setArray(2, array(connection, letters, DeadLetter::name));
                 statement.setArray(3, array(connection, letters, EventRows::key));
                 statement.setArray(4, array(connection, letters, EventRows::tenant));
+statement.setArray(5, array(connection, letters, DeadLetter::key));
                 try (ResultSet rows = statement.executeQuery()) {
                     while (rows.next()) {
                         found.put(rows.getString(1), new Found(rows.getInt(2), rows.getInt(3)));

@@ -37,7 +37,7 @@ final class HaltedKeys {
     /**
      * What was seen.
      *
-     * @param foreign row ids of letters whose rows are in no database that the configuration names; none of events
+     * @param foreign keys of letters whose rows are in no database that the configuration names; none of events
      */
     record Seen(Halts halts, Set<String> foreign) {}
 
@@ -97,7 +97,7 @@ final class HaltedKeys {
                 isComplete &= rows.read(consumer, new TopicPartition(changelog, partition), deadline);
             }
             Map<String, Halt> halts = new HashMap<>();
-            keyed.forEach(letter -> halt(letter, rows).ifPresent(halt -> halts.put(letter.rowId(), halt)));
+            keyed.forEach(letter -> halt(letter, rows).ifPresent(halt -> halts.put(letter.key(), halt)));
             return new Halts(halts, isComplete);
         }
     }

@@ -1,5 +1,6 @@
 package io.tailrace.operations;
 
+import java.util.HashSet;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -46,8 +47,8 @@ final class HaltingRows {
     /**
      * What was seen.
      *
-     * @param byRow by row id; at the rest no key stops
-     * @param foreign ids of rows that are of a database which the configuration does not name, and in none that it does
+     * @param byRow by {@link DeadLetter#key()}; at the rest no key stops
+     * @param foreign keys of letters whose rows are of a database which the configuration does not name, and in none that it does
      */
     record Seen(Map<String, Halt> byRow, Set<String> foreign) {}
 
@@ -57,18 +58,17 @@ final class HaltingRows {
      * @throws OperationFailed when a database cannot be reached
      */
     Seen look(String x, List<DeadLetter> letters) {
-        Map<UUID, Optional<Halt>> rows = new HashMap<>();
-        sources.each(letters, (source, ids) -> rows.putAll(look(source, x, ids)));
         Map<String, Halt> halts = new HashMap<>();
-        letters.forEach(letter -> CommandRows.uuid(letter.rowId())
-                .flatMap(id -> rows.getOrDefault(id, Optional.empty()))
-                .ifPresent(halt -> halts.put(letter.rowId(), halt)));
-        Set<String> foreign = letters.stream()
-                .filter(sources::isElsewhere)
-                .map(DeadLetter::rowId)
-                .filter(rowId ->
-                        CommandRows.uuid(rowId).filter(rows::containsKey).isEmpty())
-                .collect(Collectors.toSet());
+        Set<String> foreign = letters.stream().filter(sources::isElsewhere).map(DeadLetter::key).collect(Collectors.toCollection(HashSet::new));
+        sources.each(letters, (source, ids) -> {
+            Map<UUID, Optional<Halt>> rows = look(source, x, ids);
+            for (DeadLetter letter : letters) {
+                CommandRows.uuid(letter.rowId()).filter(id -> sources.mayBeIn(source, letter)).map(rows::get).ifPresent(row -> {
+                    foreign.remove(letter.key());
+                    row.ifPresent(halt -> halts.put(letter.key(), halt));
+                });
+            }
+        });
         return new Seen(halts, foreign);
     }
 

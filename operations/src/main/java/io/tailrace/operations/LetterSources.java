@@ -25,9 +25,9 @@ final class LetterSources {
 
     /** With each database the ids of the rows that may be in it, where there are any. What is no row has no id. */
     void each(List<DeadLetter> letters, BiConsumer<SourceConfig, List<UUID>> work) {
-        sources.forEach((name, source) -> {
+        sources.values().forEach(source -> {
             List<UUID> ids = letters.stream()
-                    .filter(letter -> mayBeIn(name, letter))
+                    .filter(letter -> mayBeIn(source, letter))
                     .flatMap(letter -> CommandRows.uuid(letter.rowId()).stream())
                     .toList();
             if (!ids.isEmpty()) {
@@ -36,11 +36,10 @@ final class LetterSources {
         });
     }
 
-    private boolean mayBeIn(String name, DeadLetter letter) {
-        return sources.size() == 1
-                || letter.source().isEmpty()
-                || letter.source().equals(name);
-    }
+    boolean mayBeIn(SourceConfig source, DeadLetter letter) {
+return sources.size() == 1 || letter.source().isEmpty() || source.equals(sources.get(letter.source()));
+}
+
 
     /** It is of a row, and names a database that the configuration does not: if the row is in none of ours, it is not ours. */
     boolean isElsewhere(DeadLetter letter) {

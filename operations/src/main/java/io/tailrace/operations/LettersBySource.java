@@ -47,7 +47,7 @@ final class LettersBySource {
     }
 
     private static Set<String> ids(List<DeadLetter> letters) {
-        return letters.stream().map(DeadLetter::rowId).collect(Collectors.toSet());
+        return letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet());
     }
 
     Report skip(List<DeadLetter> letters, Order order) {

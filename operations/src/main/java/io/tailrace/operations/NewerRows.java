@@ -55,10 +55,10 @@ final class NewerRows {
     }
 
     /**
-     * By row id; what is not in it has no order to keep.
+     * By {@link DeadLetter#key()}; what is not in it has no order to keep.
      *
      * @param letters the ones to look for
-     * @param dead row ids of all letters there are, these included
+     * @param dead letter ids of all letters there are, these included
      */
     Map<String, Newer> look(List<DeadLetter> letters, Set<String> dead) {
         List<DeadLetter> keyed = letters.stream()
@@ -110,7 +110,7 @@ final class NewerRows {
         Map<String, Newer> newer = new HashMap<>();
         for (DeadLetter letter : letters) {
             boolean isTrimmed = !isMadeAnew && offset(letter) + 1 < begin;
-            newer.put(letter.rowId(), new Newer(tally.newerThan(letter), sawAll && !isTrimmed));
+            newer.put(letter.key(), new Newer(tally.newerThan(letter), sawAll && !isTrimmed));
         }
         return newer;
     }
@@ -217,7 +217,7 @@ final class NewerRows {
             Key key = new Key(headers.text(HeaderName.CE_SOURCE).orElse(""), orderingKey.get());
             NavigableMap<Place, Long> letters = counts.get(key);
             if (letters == null
-                    || dead.contains(headers.text(HeaderName.CE_ID).orElse(""))
+                    || dead.contains(LetterIds.of(Topics.EVENTS, headers.text(HeaderName.CE_ID).orElse(""), headers.with(HeaderName.SEQ, place.get().text())))
                     || waiting.has(key, place.get())) {
                 return;
             }

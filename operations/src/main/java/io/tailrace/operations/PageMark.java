@@ -18,7 +18,7 @@ record PageMark(String source, String place, long writtenAtMs, String rowId) {
 
     static PageMark of(DeadLetter letter) {
         return new PageMark(
-                letter.source(), letter.place().map(Place::text).orElse(""), letter.writtenAtMs(), letter.rowId());
+                letter.source(), letter.place().map(Place::text).orElse(""), letter.writtenAtMs(), letter.key());
     }
 
     static PageMark parse(String text) {

@@ -78,7 +78,8 @@ final class ReplayRecords {
     List<ProducerRecord<byte[], byte[]>> discard(DeadLetter letter, String because) {
         Headers headers = letter.headers();
         boolean mayHalt = !letter.x().equals(Topics.COMMANDS) // Of a command the row tells the router.
-                && letter.orderingKey().isPresent()
+                && !letter.isOrder() // Its headers name a row that has a letter of its own.
+&& letter.orderingKey().isPresent()
                 && headers.text(HeaderName.CE_SOURCE).isPresent()
                 && headers.place(HeaderName.SEQ).isPresent();
         return mayHalt
@@ -117,7 +118,7 @@ final class ReplayRecords {
 
     /** Its timestamp says when. The key is its own: nothing is compacted away. */
     private ProducerRecord<byte[], byte[]> note(DeadLetter letter, String act, String what) {
-        String key = "%s/%s/%s/%s".formatted(act, letter.x(), letter.rowId(), order.id());
+        String key = "%s/%s/%s/%s".formatted(act, letter.x(), letter.key(), order.id());
         String why = order.why().isEmpty() ? "" : " why=" + order.why();
         String line = "%s: of=%s row=%s reason=%s by=%s%s"
                 .formatted(what, letter.x(), letter.rowId(), letter.reason(), order.by(), why);
@@ -155,7 +156,7 @@ final class ReplayRecords {
 
     /** To the partition the dead letter was read from: elsewhere it would take nothing away. */
     private ProducerRecord<byte[], byte[]> tombstone(DeadLetter letter) {
-        byte[] key = Bytes.utf8(letter.rowId()).array();
-        return new ProducerRecord<>(topics.deadLetters(letter.x()), letter.partition(), key, null);
+        byte[] key = Bytes.utf8(letter.key()).array();
+        return new ProducerRecord<>(topics.deadLetters(letter.x()), letter.partition(), key, null, KafkaHeaders.to(LetterIds.identity(letter.headers())));
     }
 }

@@ -1,5 +1,7 @@
 package io.tailrace.operations;
 
+import java.util.stream.Collectors;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -7,7 +9,7 @@ import java.util.Set;
 /**
  * Which dead letters are meant: those that fit everything that is said.
  *
- * @param rowIds any of these rows; empty for all
+ * @param rowIds any of these row ids or {@linkplain DeadLetter#letterId() letter ids}; empty for all
  * @param reason parked for this reason
  * @param name of this event or command; {@code sales.*} takes every name that begins with {@code sales.}
  * @param orderingKey of this key
@@ -62,8 +64,25 @@ public record Selection(
         return new Selection(rowIds, Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
     }
 
+    /**
+     * Selects exactly the letters that this selection has found, and none that gets one of their row ids later.
+     *
+     * @param found not empty
+     * @throws OperationFailed when a row id names several of them
+     */
+    Selection narrowedTo(List<DeadLetter> found) {
+        found.stream().collect(Collectors.groupingBy(DeadLetter::rowId)).forEach((rowId, letters) -> {
+            if (letters.size() > 1 && rowIds.contains(rowId)) {
+                throw new OperationFailed(
+                        "%s dead letters of %s have the row id %s: name each by its letter id, which 'tailrace dlq list --id %s' prints"
+                                .formatted(letters.size(), letters.get(0).x(), rowId, rowId));
+            }
+        });
+        return ofRows(found.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
+    }
+
     boolean takes(DeadLetter letter) {
-        return (rowIds.isEmpty() || rowIds.contains(letter.rowId()))
+        return (rowIds.isEmpty() || rowIds.contains(letter.rowId()) || rowIds.contains(letter.letterId()))
                 && (sources.isEmpty() || sources.contains(letter.source()))
                 && reason.map(letter.reason()::equals).orElse(true)
                 && name.map(wanted -> takesName(wanted, letter.name())).orElse(true)

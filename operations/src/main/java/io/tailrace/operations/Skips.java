@@ -43,7 +43,9 @@ final class Skips {
     }
 
     Report skip(String x, Selection selection, Order order) {
-        List<Row> rows = judged(live.apply(x, selection));
+        List<DeadLetter> letters = live.apply(x, selection);
+Selection exact = letters.isEmpty() ? selection : selection.narrowedTo(letters);
+List<Row> rows = judged(letters);
         if (order.dryRun() || rows.stream().noneMatch(Skips::isToBeSkipped)) {
             // Without any nobody's replay is ended for nothing.
             return new Report(order, rows, 0, Ending.COMPLETE);
@@ -53,7 +55,7 @@ final class Skips {
         }
         ReplayRecords records = new ReplayRecords(config, order);
         return transactions.run(
-                x, order, BATCH_ROWS, () -> live.apply(x, selection), batch -> steps(x, judged(batch), records));
+                x, order, BATCH_ROWS, () -> live.apply(x, exact), batch -> steps(x, judged(batch), records));
     }
 
     /**
@@ -76,7 +78,7 @@ final class Skips {
     private Report commands(List<Row> judged, Order order) {
         Map<String, String> because = judged.stream()
                 .filter(Skips::isToBeSkipped)
-                .collect(Collectors.toMap(row -> row.letter().rowId(), Row::because));
+                .collect(Collectors.toMap(row -> row.letter().key(), Row::because));
         List<Row> rows = new ArrayList<>(
                 judged.stream().filter(row -> !isToBeSkipped(row)).toList());
         Report done = commands.skip(
@@ -86,7 +88,7 @@ final class Skips {
                         ? new Row(
                                 row.letter(),
                                 Outcome.SKIPPED,
-                                because.getOrDefault(row.letter().rowId(), ""))
+                                because.getOrDefault(row.letter().key(), ""))
                         : row)
                 .forEach(rows::add);
         return new Report(order, rows, done.remaining(), done.ending(), done.because());
@@ -99,7 +101,7 @@ final class Skips {
     private List<Row> judged(List<DeadLetter> letters) {
         HaltedKeys.Seen seen = new HaltedKeys(config).judge(letters);
         return letters.stream()
-                .map(letter -> seen.foreign().contains(letter.rowId())
+                .map(letter -> seen.foreign().contains(letter.key())
                         ? LettersBySource.foreign(letter)
                         : judged(letter, seen.halts()))
                 .toList();

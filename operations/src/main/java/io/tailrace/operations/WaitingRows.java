@@ -33,6 +33,9 @@ final class WaitingRows {
 
     private static final int HALTED = 3;
 
+/** The router stores a longer ordering key as its digest. */
+private static final int MAX_KEY_LENGTH = 512;
+
     private final String x;
 
     /** By key: the rows on its lane, and whether the key stops there. */
@@ -66,7 +69,8 @@ final class WaitingRows {
 
     /** Rows of the key that are on its lane, in order: whether the key stops at them. */
     NavigableMap<Place, Boolean> lane(Key key) {
-        return waiting.getOrDefault(key, Collections.emptyNavigableMap());
+        Key stored = key.key().length() <= MAX_KEY_LENGTH ? key : new Key(key.source(), "sha-256:" + LetterIds.sha256(key.key()));
+return waiting.getOrDefault(stored, Collections.emptyNavigableMap());
     }
 
     private void apply(ConsumerRecord<byte[], byte[]> record) {

@@ -98,6 +98,13 @@ final class ParkedRows {
         write(List.of(record(x, rowId, key, 0, payload, value)));
     }
 
+    /** A letter of the key {@code k}, or with a null value the router's tombstone for it. */
+    void parkAt(String x, String rowId, String source, int offset, @Nullable String value) {
+        ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", offset, "inline", String.valueOf(value));
+        Headers headers = KafkaHeaders.from(letter.headers()).with(HeaderName.CE_SOURCE, source);
+        write(List.of(new ProducerRecord<>(letter.topic(), null, letter.key(), value == null ? null : letter.value(), KafkaHeaders.to(headers))));
+    }
+
     /** A letter that was written, and whose row failed last, so long ago. */
     void parkLongAgo(String x, String rowId, @Nullable String key, Duration age) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, key, 0, "inline", "{}");
@@ -111,7 +118,7 @@ final class ParkedRows {
 
     /** The letter of a row with secrets: neither payload nor the value of the header {@code token}, but where it was read. */
     void parkReference(String rowId, String payload, int partition, long offset) {
-        ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", 0, payload, "");
+        ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", (int) offset, payload, "");
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
                 .put(HeaderName.ORIGIN_TOPIC, config.topicNames().rawEvents())
                 .put(HeaderName.ORIGIN_PARTITION, partition)
@@ -156,7 +163,7 @@ final class ParkedRows {
                 new ProducerRecord<>(letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.to(headers))));
     }
 
-    private void write(List<ProducerRecord<byte[], byte[]>> records) {
+    void write(List<ProducerRecord<byte[], byte[]>> records) {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         // A partition that was made a moment ago may refuse the first batch and take the second; the first is then out
         // of order for ever.

@@ -64,7 +64,10 @@ public record DeadLetters(String topic, LetterForm form) {
     /** Longer ones are no ids of rows, and the key cannot be cut: two rows would share a letter. */
     private static final int MAX_ID_LENGTH = 512;
 
-    /** Of a header that is cut. */
+    /** Room for the longer key of a copy, which a letter gets when another row uses its id. */
+private static final int LETTER_ID_BYTES = 18;
+
+/** Of a header that is cut. */
     private static final int SHORT = 1024;
 
     /** Cut first when the delivery headers are too long together: a person misses them least in this order. */
@@ -104,9 +107,11 @@ public record DeadLetters(String topic, LetterForm form) {
         return new Outgoing(topic, key, EMPTY, fits(key, EMPTY, claim) ? claim : bare(claim));
     }
 
-    /** Takes a dead letter out of the live set: its row is on its way again. */
-    Outgoing tombstone(String rowId) {
-        return new Outgoing(topic, Bytes.utf8(rowId), null, Headers.empty());
+    /** Removes a dead letter. The headers say which one, since several rows may share the id. */
+    Outgoing tombstone(String rowId, Headers row) {
+        Headers.Builder identity = Headers.builder();
+        List.of(HeaderName.CE_SOURCE, SEQ, HeaderName.CE_PARTITIONKEY).forEach(name -> identity.putIfPresent(name, row.text(name).orElse(null)));
+        return new Outgoing(topic, Bytes.utf8(rowId), null, identity.build());
     }
 
     private Headers trail(RawRecord record, Verdict verdict, long now) {
@@ -190,7 +195,7 @@ public record DeadLetters(String topic, LetterForm form) {
     }
 
     private boolean fits(Bytes key, Bytes value, Headers headers) {
-        return WireSize.of(key, value, headers) <= form.maxBytes();
+        return WireSize.of(key, value, headers) + LETTER_ID_BYTES <= form.maxBytes();
     }
 
     private static String whereItWasRead(RawRecord record) {

@@ -1,5 +1,6 @@
 package io.tailrace.router.deadletter;
 
+import io.tailrace.router.decode.Decoded;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -72,8 +73,8 @@ public final class Parking {
     }
 
     /** Takes the dead letter of a row away: for the transaction in which it is on its way again. */
-    public Outgoing tombstone(String rowId) {
-        return letters.tombstone(rowId);
+    public Outgoing tombstone(Decoded row) {
+        return letters.tombstone(row.rowId(), row.record().headers());
     }
 
     /** Only explains: what goes wrong here must not keep a row from being parked that is parked because of just that. */

@@ -218,12 +218,12 @@ public final class CommandFlow {
     private Deed requeue(Decoded control) {
         Optional<Place> place = control.place();
         if (place.isEmpty()) {
-            return schedule(control, Carrier.of(control, 0), 0, true).and(parking.tombstone(control.rowId()));
+            return schedule(control, Carrier.of(control, 0), 0, true).and(parking.tombstone(control));
         }
         Change change = hear(asReplay(control), LaneEvent.Kind.REPLAYED, place.get(), 0);
         Deed deed = Deed.settle(change);
         boolean isNews = change.heard() == Heard.CHANGED || subscription.hasBeenTold(control, place.get());
-        return isNews ? deed.and(parking.tombstone(control.rowId())) : deed;
+        return isNews ? deed.and(parking.tombstone(control)) : deed;
     }
 
     private Change hear(Decoded control, LaneEvent.Kind kind, Place place, long at) {

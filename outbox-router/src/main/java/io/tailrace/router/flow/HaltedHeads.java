@@ -61,7 +61,7 @@ final class HaltedHeads {
                         around.lanes().hear(lane, skipped, around.clock().millis()))
                 .then(() -> wentOn(word, discards))
                 .then(() -> letterIsGone(lane, discards));
-        return discards ? deed.and(parking.tombstone(word.rowId())) : deed;
+        return discards ? deed.and(parking.tombstone(word)) : deed;
     }
 
     /** What was remembered of the key for a replay of this letter is needed no more. */
