@@ -79,6 +79,16 @@ class WaitsEndTest {
         }
     }
 
+    /** Its dead letter is gone by now, and the executor can read the payload from the raw topic. */
+    @Test
+    void aReplayThatIsTooLargeForThisRouterReachesItsSubscription() {
+        try (Rig rig = new Rig(new CopiedStores(), new Rig.Instance(List.of(Rig.SUBSCRIPTION), 2_000, true))) {
+            Headers replay = Rig.raw("a", "sales.subscribed", "k", Kind.REPLAY).with(SEQ, "1:1").with(TURN, "1");
+            rig.pipe(rig.topics.retry(Rig.SUBSCRIPTION), replay, "k", "x".repeat(3_000));
+            assertThat(rig.read("shop.billing.redelivery")).extracting(each -> each.text(PAYLOAD)).containsExactly("omitted");
+        }
+    }
+
     /** A paused name, a dependency that is away, a snooze: whatever the row waits for, it has not failed. */
     @Test
     void nobodyIsGivenUpBehindARowThatWaitsWithoutHavingFailed() {
