@@ -1,7 +1,5 @@
 package io.tailrace.cli;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetter;
@@ -12,7 +10,9 @@ import io.tailrace.operations.Halt;
 import io.tailrace.operations.Halts;
 import io.tailrace.operations.Selection;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -79,10 +79,13 @@ final class DlqListVerb implements Callable<Integer> {
             tell(output, halts);
             page.next().ifPresent(next -> more.add("--of %s --after %s".formatted(x, next)));
         }
-        boolean withLetterIds = output.isJson() || listed.keySet().stream().map(Head::letter).anyMatch(letter -> !letter.key().equals(letter.rowId()));
-List<Row> rows = new ArrayList<>();
-listed.forEach((head, halt) -> rows.add(row(head, halt, output.isJson(), withLetterIds)));
-output.list(rows, "no dead letters");
+        boolean withLetterIds = output.isJson()
+                || listed.keySet().stream()
+                        .map(Head::letter)
+                        .anyMatch(letter -> !letter.key().equals(letter.rowId()));
+        List<Row> rows = new ArrayList<>();
+        listed.forEach((head, halt) -> rows.add(row(head, halt, output.isJson(), withLetterIds)));
+        output.list(rows, "no dead letters");
         more.forEach(next -> output.err().println("there are more: " + next));
         return Exit.DONE;
     }
@@ -125,8 +128,8 @@ output.list(rows, "no dead letters");
                     .with("payloadBytes", head.payloadBytes());
         }
         if (withLetterId) {
-row.with("letter", letter.letterId());
-}
-return row.with("error", letter.errorMessage());
+            row.with("letter", letter.letterId());
+        }
+        return row.with("error", letter.errorMessage());
     }
 }

@@ -1,6 +1,5 @@
 package io.tailrace.cli;
 
-import io.tailrace.operations.Selection;
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -14,6 +13,7 @@ import io.tailrace.operations.DeadLetter;
 import io.tailrace.operations.DeadLetters;
 import io.tailrace.operations.Halt;
 import io.tailrace.operations.Halts;
+import io.tailrace.operations.Selection;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

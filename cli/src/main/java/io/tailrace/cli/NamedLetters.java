@@ -15,7 +15,10 @@ import picocli.CommandLine.Parameters;
 /** Dead letters that are named one by one, and who does something to them. */
 final class NamedLetters {
 
-    @Parameters(paramLabel = "<row id>", arity = "1..*", description = "Row ids; letter ids where several rows share an id.")
+    @Parameters(
+            paramLabel = "<row id>",
+            arity = "1..*",
+            description = "Row ids; letter ids where several rows share an id.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private List<String> rowIds;
 
@@ -53,7 +56,7 @@ final class NamedLetters {
                 Replay.Report report = act.to(x, selected, order);
                 report.rows().forEach(row -> {
                     missing.remove(row.letter().rowId());
-missing.remove(row.letter().letterId());
+                    missing.remove(row.letter().letterId());
                     rows.add(ReplayOutput.row(row));
                 });
                 exit = Math.max(exit, ReplayOutput.tell(output, x, report));

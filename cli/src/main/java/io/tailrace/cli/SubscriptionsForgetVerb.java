@@ -1,14 +1,14 @@
 package io.tailrace.cli;
 
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Command;
-import java.util.concurrent.Callable;
-import java.util.UUID;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.RemovedSubscription;
 import io.tailrace.cli.Output.Row;
+import io.tailrace.operations.RemovedSubscription;
+import io.tailrace.operations.Replay;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code subscriptions forget}: deletes the state of a subscription that was removed. */
 @Command(
@@ -39,7 +39,10 @@ final class SubscriptionsForgetVerb implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Count what would be deleted; nothing is written.")
     private boolean dryRun;
 
-    @Option(names = "--by", paramLabel = "<name>", description = "Who does it, to be kept (default: the user of this process).")
+    @Option(
+            names = "--by",
+            paramLabel = "<name>",
+            description = "Who does it, to be kept (default: the user of this process).")
     private String by = System.getProperty("user.name", "");
 
     @Option(names = "--why", paramLabel = "<text>", description = "Why, to be kept.")
@@ -47,7 +50,8 @@ final class SubscriptionsForgetVerb implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        RemovedSubscription.Found found = new RemovedSubscription(config.readReaching(Server.KAFKA, Server.POSTGRES), name)
+        RemovedSubscription.Found found = new RemovedSubscription(
+                        config.readReaching(Server.KAFKA, Server.POSTGRES), name)
                 .forget(new Replay.Order(UUID.randomUUID().toString(), by, dryRun).because(why));
         output.one(new Row()
                 .with("subscription", name)
@@ -56,7 +60,11 @@ final class SubscriptionsForgetVerb implements Callable<Integer> {
                 .with("deadLetters", found.deadLetters())
                 .with("topicsLeft", found.topics())
                 .with("outcome", dryRun ? "would-forget" : "forgotten"));
-        output.err().println(dryRun ? "nothing was written" : "routers delete its waiting events and log 'Subscription forgotten' for each partition");
+        output.err()
+                .println(
+                        dryRun
+                                ? "nothing was written"
+                                : "routers delete its waiting events and log 'Subscription forgotten' for each partition");
         return Exit.DONE;
     }
 }

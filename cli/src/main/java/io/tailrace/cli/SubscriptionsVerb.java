@@ -5,7 +5,13 @@ import picocli.CommandLine.Command;
 /** {@code subscriptions}: events that are handled, and those that are not for now. */
 @Command(
         name = "subscriptions",
-        description = "Subscriptions: stop their events by name, let them go on, list what is held, forget a removed one.",
+        description =
+                "Subscriptions: stop their events by name, let them go on, list what is held, forget a removed one.",
         mixinStandardHelpOptions = true,
-        subcommands = {SubscriptionsForgetVerb.class, SubscriptionsHeldVerb.class, SubscriptionsPauseVerb.class, SubscriptionsResumeVerb.class})
+        subcommands = {
+            SubscriptionsForgetVerb.class,
+            SubscriptionsHeldVerb.class,
+            SubscriptionsPauseVerb.class,
+            SubscriptionsResumeVerb.class
+        })
 final class SubscriptionsVerb extends Group {}

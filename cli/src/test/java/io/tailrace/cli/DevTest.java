@@ -67,8 +67,8 @@ class DevTest {
                                 .contains("\"replays\" : 1")
                                 .doesNotContain("\"n\\\": 2"));
         assertThat(verb("subscriptions", "forget", "former").out()).contains("forgotten");
-assertThat(verb("dlq", "show", dead).out()).contains(dead + "~");
-assertThat(verb("dlq", "show", dead, "--payload").out()).contains("{\"n\": 2}");
+        assertThat(verb("dlq", "show", dead).out()).contains(dead + "~");
+        assertThat(verb("dlq", "show", dead, "--payload").out()).contains("{\"n\": 2}");
     }
 
     private void everyListPrints() {

@@ -1,8 +1,5 @@
 package io.tailrace.operations;
 
-import java.util.stream.Collectors;
-import java.util.HashSet;
-import java.util.Set;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
@@ -18,11 +15,14 @@ import io.tailrace.operations.Replay.Outcome;
 import io.tailrace.operations.Replay.Row;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 
 /**
@@ -39,9 +39,9 @@ final class ClaimChecks implements AutoCloseable {
     private final Map<String, Found> found = new HashMap<>();
 
     /** Keys of letters whose payload is taken from the raw topic, where an offset tells apart rows that share an id. */
-private final Set<String> fromRaw = new HashSet<>();
+    private final Set<String> fromRaw = new HashSet<>();
 
-private final RawCopies raw;
+    private final RawCopies raw;
 
     /** By {@code ce_source}: why nothing can be read there. */
     private final Map<String, String> troubles = new HashMap<>();
@@ -57,7 +57,7 @@ private final RawCopies raw;
     /** Looks at the rows of those letters that lack their payload. Nobody else's replay depends on whether that works. */
     List<DeadLetter> look(List<DeadLetter> letters) {
         found.clear();
-fromRaw.clear();
+        fromRaw.clear();
         troubles.clear();
         Map<String, List<DeadLetter>> claims = new LinkedHashMap<>();
         for (DeadLetter letter : letters) {
@@ -69,8 +69,13 @@ fromRaw.clear();
         }
         tooSmall = claims.isEmpty() ? "" : topicsThatAreTooSmall(letters.get(0).x());
         claims.forEach(this::look);
-        Set<String> shared = letters.stream().filter(letter -> !letter.key().equals(letter.rowId())).map(DeadLetter::rowId).collect(Collectors.toSet());
-letters.stream().filter(letter -> isLookedForInTheRawTopic(letter, shared)).forEach(this::lookInTheRawTopic);
+        Set<String> shared = letters.stream()
+                .filter(letter -> !letter.key().equals(letter.rowId()))
+                .map(DeadLetter::rowId)
+                .collect(Collectors.toSet());
+        letters.stream()
+                .filter(letter -> isLookedForInTheRawTopic(letter, shared))
+                .forEach(this::lookInTheRawTopic);
         return letters;
     }
 
@@ -85,7 +90,7 @@ letters.stream().filter(letter -> isLookedForInTheRawTopic(letter, shared)).forE
         raw.find(letter).ifPresent(content -> {
             Bytes payload = content.payload();
             fromRaw.add(letter.key());
-found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
+            found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
         });
     }
 
@@ -114,7 +119,8 @@ found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
     Optional<DeadLetter> redeemed(DeadLetter letter) {
         EventRows rows = Objects.requireNonNull(sources.get(letter.source()));
         return CommandRows.uuid(letter.rowId())
-                .filter(id -> !fromRaw.contains(letter.key())).flatMap(id -> rows.content(letter))
+                .filter(id -> !fromRaw.contains(letter.key()))
+                .flatMap(id -> rows.content(letter))
                 .or(() -> raw.find(letter))
                 .flatMap(content -> redeemed(letter, content));
     }
@@ -141,7 +147,8 @@ found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
                 payload,
                 letter.partition(),
                 letter.offset(),
-                letter.writtenAtMs(), letter.key());
+                letter.writtenAtMs(),
+                letter.key());
     }
 
     private Optional<Row> refusal(DeadLetter letter, int payloadBytes) {

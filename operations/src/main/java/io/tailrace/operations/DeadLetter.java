@@ -25,7 +25,14 @@ import java.util.Optional;
  * @param key of its tombstone: the row id, or the {@link #letterId()} once a later record has used the row id. Unique within one listing
  */
 public record DeadLetter(
-        String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs, String key) {
+        String x,
+        String rowId,
+        Headers headers,
+        Bytes value,
+        int partition,
+        long offset,
+        long writtenAtMs,
+        String key) {
 
     /** What the value is to the payload of the row. */
     public enum Payload {
@@ -50,7 +57,8 @@ public record DeadLetter(
     }
 
     /** A letter that is keyed by its row id. */
-    public DeadLetter(String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs) {
+    public DeadLetter(
+            String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs) {
         this(x, rowId, headers, value, partition, offset, writtenAtMs, rowId);
     }
 
@@ -78,7 +86,8 @@ public record DeadLetter(
 
     private static DeadLetter of(String x, Live live, Headers headers, Bytes value) {
         String key = live.key().utf8();
-return new DeadLetter(x, LetterIds.rowId(key), headers, value, live.partition(), live.offset(), live.timestampMs(), key);
+        return new DeadLetter(
+                x, LetterIds.rowId(key), headers, value, live.partition(), live.offset(), live.timestampMs(), key);
     }
 
     /** Event or command name; empty when the row has none that could be read. */

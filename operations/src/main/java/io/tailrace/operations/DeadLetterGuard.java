@@ -1,33 +1,32 @@
 package io.tailrace.operations;
 
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import org.apache.kafka.common.config.TopicConfig;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.Admin;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Executors;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.Map;
-import java.util.List;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.ArrayList;
-import java.time.Duration;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.Part;
-import io.tailrace.contract.Health;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Ask;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs beside a router and keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the
@@ -127,9 +126,14 @@ public final class DeadLetterGuard implements Part {
                 String topic = config.topicNames().deadLetters(x);
                 // The router creates a missing topic, or reports it.
                 if (existing.contains(topic)) {
-                    attempt("setting %s=%s on %s".formatted(LAG, COMPACTION_LAG_MS, topic), () -> delayCompaction(admin, topic));
-                    attempt("reading " + topic, () -> ends(admin, topic).forEach((partition, end) ->
-                            attempt("copying letters in " + partition, () -> check(x, partition, end))));
+                    attempt(
+                            "setting %s=%s on %s".formatted(LAG, COMPACTION_LAG_MS, topic),
+                            () -> delayCompaction(admin, topic));
+                    attempt(
+                            "reading " + topic,
+                            () -> ends(admin, topic)
+                                    .forEach((partition, end) -> attempt(
+                                            "copying letters in " + partition, () -> check(x, partition, end))));
                 }
             }
         } finally {
@@ -148,27 +152,35 @@ public final class DeadLetterGuard implements Part {
             }
         } catch (RuntimeException failed) {
             if (!thread.isShutdown() && failing.add(step)) {
-                LOG.warn("Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}", step, failed.getMessage());
+                LOG.warn(
+                        "Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}",
+                        step,
+                        failed.getMessage());
             }
         }
     }
 
     private void delayCompaction(Admin admin, String topic) {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        ConfigEntry lag = Objects.requireNonNull(Ask.await(admin.describeConfigs(List.of(resource)).all()).get(resource)).get(LAG);
+        ConfigEntry lag = Objects.requireNonNull(
+                        Ask.await(admin.describeConfigs(List.of(resource)).all())
+                                .get(resource))
+                .get(LAG);
         if (lag != null && Long.parseLong(lag.value()) >= COMPACTION_LAG_MS) {
             return;
         }
         if (!config.topics().autoCreate()) {
             throw new OperationFailed("topics.auto-create is false: set it with kafka-configs.sh --alter");
         }
-        AlterConfigOp set = new AlterConfigOp(new ConfigEntry(LAG, Long.toString(COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
+        AlterConfigOp set =
+                new AlterConfigOp(new ConfigEntry(LAG, Long.toString(COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
         Ask.await(admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
     }
 
     private static Map<TopicPartition, Long> ends(Admin admin, String topic) {
         Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-        Objects.requireNonNull(Ask.await(admin.describeTopics(List.of(topic)).allTopicNames()).get(topic))
+        Objects.requireNonNull(Ask.await(admin.describeTopics(List.of(topic)).allTopicNames())
+                        .get(topic))
                 .partitions()
                 .forEach(each -> latest.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest()));
         Map<TopicPartition, Long> ends = new HashMap<>();
@@ -183,7 +195,10 @@ public final class DeadLetterGuard implements Part {
         int written = new HiddenLetters(config, x, partition.partition(), MAX_LETTERS).copy();
         checked.put(partition, end);
         if (written > 0) {
-            LOG.info("Dead letters that share a row id are kept under their letter ids: partition={} records={}", partition, written);
+            LOG.info(
+                    "Dead letters that share a row id are kept under their letter ids: partition={} records={}",
+                    partition,
+                    written);
         }
     }
 }

@@ -1,14 +1,11 @@
 package io.tailrace.operations;
 
-import java.util.function.Predicate;
-import java.util.function.Function;
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.CompactedTopic.Live;
 import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.LetterTransactions.Plan;
 import io.tailrace.operations.LetterTransactions.Step;
 import io.tailrace.operations.Replay.Ending;
@@ -29,7 +26,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 
@@ -95,15 +93,17 @@ public final class DeadLetters {
      * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException when {@code x} has no dead letter topic
      */
     public List<DeadLetter> list(String x, Selection selection) {
-        return read(x, live -> Optional.of(DeadLetter.of(x, live)).filter(selection::takes)).live(DeadLetter::withKey).stream()
+        return read(x, live -> Optional.of(DeadLetter.of(x, live)).filter(selection::takes))
+                .live(DeadLetter::withKey)
+                .stream()
                 .sorted(DeadLetter.IN_ORDER)
                 .limit(selection.limit())
                 .toList();
     }
 
     private <T> LetterLog<T> read(String x, Function<Live, Optional<T>> keep) {
-return LetterLog.read(new CompactedTopic(kafka, topics.deadLetters(x)), x, PATIENCE, keep);
-}
+        return LetterLog.read(new CompactedTopic(kafka, topics.deadLetters(x)), x, PATIENCE, keep);
+    }
 
     /**
      * A dead letter without its payload.
@@ -115,16 +115,18 @@ return LetterLog.read(new CompactedTopic(kafka, topics.deadLetters(x)), x, PATIE
 
         static Head of(String x, Live live) {
             return new Head(DeadLetter.headOf(x, live), live.value().length());
-}
+        }
 
-Head withKey(String key) {
-return new Head(letter.withKey(key), payloadBytes);
-}
+        Head withKey(String key) {
+            return new Head(letter.withKey(key), payloadBytes);
+        }
     }
 
     /** As {@link #list}, without payloads: what it takes in memory does not depend on them. */
     public List<Head> heads(String x, Selection selection) {
-        return sorted(read(x, live -> Optional.of(Head.of(x, live)).filter(head -> selection.takes(head.letter()))).live(Head::withKey),
+        return sorted(
+                read(x, live -> Optional.of(Head.of(x, live)).filter(head -> selection.takes(head.letter())))
+                        .live(Head::withKey),
                 selection);
     }
 
@@ -178,10 +180,22 @@ return new Head(letter.withKey(key), payloadBytes);
 
     private List<DeadLetter> expired(String x, Selection selection, Instant before) {
         // The limit applies after the read: letters that were removed stay in the topic until it is compacted.
-        Predicate<DeadLetter> isOld = letter -> selection.takes(letter) && letter.lastMomentMs() < before.toEpochMilli();
-        Set<String> ids = read(x, live -> Optional.of(DeadLetter.of(x, live)).filter(isOld).map(DeadLetter::letterId))
-                .live((id, key) -> id).stream().limit(MOST_EXPIRED).collect(Collectors.toSet());
-        return ids.isEmpty() ? List.of() : withoutPayloads(x, Selection.ofRows(ids)).stream().filter(isOld).toList();
+        Predicate<DeadLetter> isOld =
+                letter -> selection.takes(letter) && letter.lastMomentMs() < before.toEpochMilli();
+        Set<String> ids = read(
+                        x,
+                        live -> Optional.of(DeadLetter.of(x, live))
+                                .filter(isOld)
+                                .map(DeadLetter::letterId))
+                .live((id, key) -> id)
+                .stream()
+                .limit(MOST_EXPIRED)
+                .collect(Collectors.toSet());
+        return ids.isEmpty()
+                ? List.of()
+                : withoutPayloads(x, Selection.ofRows(ids)).stream()
+                        .filter(isOld)
+                        .toList();
     }
 
     /** One dead letter, by row id or letter id; the last one written if several share the row id. */
@@ -225,7 +239,8 @@ return new Head(letter.withKey(key), payloadBytes);
             public List<Step> of(List<DeadLetter> batch) {
                 Map<String, DeadLetter> whole = whole(x, batch, letters);
                 return batch.stream()
-                        .map(head -> Optional.ofNullable(whole.get(head.letterId())).map(letter -> letter.withKey(head.key()))
+                        .map(head -> Optional.ofNullable(whole.get(head.letterId()))
+                                .map(letter -> letter.withKey(head.key()))
                                 .map(letter -> step(
                                         letter,
                                         checks,
@@ -326,7 +341,8 @@ return new Head(letter.withKey(key), payloadBytes);
         record Kept(String id, Optional<Head> head) {}
         LetterLog<Kept> all = read(x, live -> {
             Head head = Head.of(x, live);
-            return Optional.of(new Kept(head.letter().letterId(), Optional.of(head).filter(any -> selection.takes(head.letter()))));
+            return Optional.of(new Kept(
+                    head.letter().letterId(), Optional.of(head).filter(any -> selection.takes(head.letter()))));
         });
         List<Optional<Head>> selected = all.live((kept, key) -> kept.head().map(head -> head.withKey(key)));
         List<Head> heads = sorted(selected.stream().flatMap(Optional::stream).toList(), selection);
@@ -334,9 +350,7 @@ return new Head(letter.withKey(key), payloadBytes);
         looked.payloadBytes().clear();
         heads.forEach(head -> looked.payloadBytes().put(head.letter().key(), head.payloadBytes()));
         looked.newer().clear();
-        looked.newer()
-                .putAll(new NewerRows(config)
-                        .look(meant, Set.copyOf(all.live((kept, key) -> kept.id()))));
+        looked.newer().putAll(new NewerRows(config).look(meant, Set.copyOf(all.live((kept, key) -> kept.id()))));
         // What a subscription has handled since stands in its inbox, which is not looked at.
         meant.stream()
                 .filter(letter ->

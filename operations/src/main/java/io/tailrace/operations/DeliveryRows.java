@@ -1,9 +1,5 @@
 package io.tailrace.operations;
 
-import org.apache.kafka.common.KafkaException;
-import java.util.stream.Collectors;
-import java.util.Set;
-import java.util.function.Supplier;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Replay.Outcome;
 import io.tailrace.operations.Replay.Report;
@@ -13,8 +9,12 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * Inbox rows of dead letters that were taken away: DEAD becomes CANCELLED. After the tombstone, other than with a command: as long as there
@@ -42,16 +42,20 @@ final class DeliveryRows {
     }
 
     /** Gives up the rows of those letters that are gone; what was done is told, also when a database cannot be reached for this. */
-    Report giveUp(String subscription, Report report, Supplier<List<DeadLetter>> remaining) { try {
-// Events of one source with one id share an inbox row. It stays DEAD while one of them can be replayed.
-Set<List<String>> needed = remaining.get().stream().map(letter -> List.of(letter.source(), letter.rowId())).collect(Collectors.toSet());
+    Report giveUp(String subscription, Report report, Supplier<List<DeadLetter>> remaining) {
+        try {
+            // Events of one source with one id share an inbox row. It stays DEAD while one of them can be replayed.
+            Set<List<String>> needed = remaining.get().stream()
+                    .map(letter -> List.of(letter.source(), letter.rowId()))
+                    .collect(Collectors.toSet());
             change(
                     "giving up deliveries",
                     GIVE_UP,
                     subscription,
                     report.rows().stream()
                             .filter(row -> row.outcome() == Outcome.CLEARED)
-                            .map(Row::letter).filter(letter -> !needed.contains(List.of(letter.source(), letter.rowId()))));
+                            .map(Row::letter)
+                            .filter(letter -> !needed.contains(List.of(letter.source(), letter.rowId()))));
             return report;
         } catch (KafkaException | OperationFailed failed) {
             return new Report(

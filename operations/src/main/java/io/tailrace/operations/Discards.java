@@ -53,14 +53,15 @@ final class Discards {
             return nothing(order);
         }
         Selection exact = selection.narrowedTo(letters);
-if (x.equals(Topics.COMMANDS)) { return commands.discard(letters, order, BATCH_ROWS);
+        if (x.equals(Topics.COMMANDS)) {
+            return commands.discard(letters, order, BATCH_ROWS);
         }
         if (order.dryRun()) {
             return new Report(order, discardable(letters), 0, Ending.COMPLETE);
         }
         ReplayRecords records = new ReplayRecords(config, order);
-        Report report = transactions.run(
-                x, order, BATCH_ROWS, () -> live.apply(x, exact), batch -> steps(x, batch, records));
+        Report report =
+                transactions.run(x, order, BATCH_ROWS, () -> live.apply(x, exact), batch -> steps(x, batch, records));
         return withRows(x, report);
     }
 
@@ -115,9 +116,15 @@ if (x.equals(Topics.COMMANDS)) { return commands.discard(letters, order, BATCH_R
             return commands.expire(letters, order, BATCH_ROWS);
         }
         if (order.dryRun()) {
-return new Report(order, letters.stream().map(letter -> new Row(letter, Outcome.WOULD_CLEAR, EXPIRED)).toList(), 0, Ending.COMPLETE);
-}
-Set<String> rowIds = letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet());
+            return new Report(
+                    order,
+                    letters.stream()
+                            .map(letter -> new Row(letter, Outcome.WOULD_CLEAR, EXPIRED))
+                            .toList(),
+                    0,
+                    Ending.COMPLETE);
+        }
+        Set<String> rowIds = letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet());
         ReplayRecords records = new ReplayRecords(config, order);
         Supplier<List<DeadLetter>> again = () -> passable(old.apply(rowIds));
         Report report = transactions.run(x, order, BATCH_ROWS, again, batch -> {
@@ -154,7 +161,8 @@ Set<String> rowIds = letters.stream().map(DeadLetter::letterId).collect(Collecto
         if (x.equals(Topics.EVENTS) || report.rows().isEmpty()) {
             return report;
         }
-        Set<String> rowIds = report.rows().stream().map(row -> row.letter().rowId()).collect(Collectors.toSet());
+        Set<String> rowIds =
+                report.rows().stream().map(row -> row.letter().rowId()).collect(Collectors.toSet());
         return deliveries.giveUp(x, report, () -> live.apply(x, Selection.ofRows(rowIds)));
     }
 

@@ -75,7 +75,7 @@ final class EventRows {
                 statement.setArray(2, array(connection, letters, DeadLetter::name));
                 statement.setArray(3, array(connection, letters, EventRows::key));
                 statement.setArray(4, array(connection, letters, EventRows::tenant));
-statement.setArray(5, array(connection, letters, DeadLetter::key));
+                statement.setArray(5, array(connection, letters, DeadLetter::key));
                 try (ResultSet rows = statement.executeQuery()) {
                     while (rows.next()) {
                         found.put(rows.getString(1), new Found(rows.getInt(2), rows.getInt(3)));

@@ -1,6 +1,5 @@
 package io.tailrace.operations;
 
-import java.util.HashSet;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -10,6 +9,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,14 +59,20 @@ final class HaltingRows {
      */
     Seen look(String x, List<DeadLetter> letters) {
         Map<String, Halt> halts = new HashMap<>();
-        Set<String> foreign = letters.stream().filter(sources::isElsewhere).map(DeadLetter::key).collect(Collectors.toCollection(HashSet::new));
+        Set<String> foreign = letters.stream()
+                .filter(sources::isElsewhere)
+                .map(DeadLetter::key)
+                .collect(Collectors.toCollection(HashSet::new));
         sources.each(letters, (source, ids) -> {
             Map<UUID, Optional<Halt>> rows = look(source, x, ids);
             for (DeadLetter letter : letters) {
-                CommandRows.uuid(letter.rowId()).filter(id -> sources.mayBeIn(source, letter)).map(rows::get).ifPresent(row -> {
-                    foreign.remove(letter.key());
-                    row.ifPresent(halt -> halts.put(letter.key(), halt));
-                });
+                CommandRows.uuid(letter.rowId())
+                        .filter(id -> sources.mayBeIn(source, letter))
+                        .map(rows::get)
+                        .ifPresent(row -> {
+                            foreign.remove(letter.key());
+                            row.ifPresent(halt -> halts.put(letter.key(), halt));
+                        });
             }
         });
         return new Seen(halts, foreign);

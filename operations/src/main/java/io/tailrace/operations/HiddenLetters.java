@@ -1,26 +1,25 @@
 package io.tailrace.operations;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import java.util.function.Supplier;
-import java.util.HashMap;
-import java.util.Map;
-import io.tailrace.operations.Replay.Outcome;
-import io.tailrace.operations.Replay.Row;
+import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.CompactedTopic.Live;
+import io.tailrace.broker.RecordsByOffset;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.LetterTransactions.Plan;
 import io.tailrace.operations.LetterTransactions.Step;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.UUID;
-import java.util.TreeSet;
-import java.util.Optional;
-import java.util.List;
+import io.tailrace.operations.Replay.Outcome;
+import io.tailrace.operations.Replay.Row;
 import java.util.ArrayList;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.broker.RecordsByOffset;
-import io.tailrace.broker.CompactedTopic.Live;
-import io.tailrace.broker.CompactedTopic;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * Copies the {@linkplain LetterLog hidden} letters of one partition to records keyed by letter id, and deletes obsolete copies. It writes
@@ -67,8 +66,10 @@ final class HiddenLetters {
 
     /** Empty when the slice has too many letters. */
     private Optional<List<Found>> find(int slices, int slice) {
-        LetterLog<Found> log = new LetterLog<>(x, live -> Optional.of(found(live))
-                .filter(letter -> Math.floorMod(letter.id().hashCode(), slices) == slice));
+        LetterLog<Found> log = new LetterLog<>(
+                x,
+                live -> Optional.of(found(live))
+                        .filter(letter -> Math.floorMod(letter.id().hashCode(), slices) == slice));
         new CompactedTopic(config.kafka(), topic).scan(each -> each == partition, DeadLetters.PATIENCE, record -> {
             if (log.size() <= maxLetters) {
                 log.add(record);
@@ -85,13 +86,17 @@ final class HiddenLetters {
     }
 
     private Found found(Live live) {
-        return new Found(DeadLetter.of(x, live).letterId(), live.offset(), live.value().length() + live.headers().sizeInBytes());
+        return new Found(
+                DeadLetter.of(x, live).letterId(),
+                live.offset(),
+                live.value().length() + live.headers().sizeInBytes());
     }
 
     private int write(int slices, int slice) {
         Map<String, Integer> bytes = new HashMap<>();
         Supplier<List<DeadLetter>> again = () -> {
-            List<Found> found = find(slices, slice).orElseThrow(() -> new OperationFailed(topic + " grew while it was read"));
+            List<Found> found =
+                    find(slices, slice).orElseThrow(() -> new OperationFailed(topic + " grew while it was read"));
             found.forEach(each -> bytes.put(each.id(), each.bytes()));
             return found.stream().map(this::reference).toList();
         };
@@ -108,13 +113,22 @@ final class HiddenLetters {
             }
         });
         if (report.ending() != Replay.Ending.COMPLETE) {
-            throw new OperationFailed("copying in %s ended as %s %s".formatted(topic, report.ending(), report.because()));
+            throw new OperationFailed(
+                    "copying in %s ended as %s %s".formatted(topic, report.ending(), report.because()));
         }
         return report.rows().size();
     }
 
     private DeadLetter reference(Found found) {
-        return new DeadLetter(x, LetterIds.rowId(found.id()), Headers.empty(), Bytes.utf8(""), partition, found.offset(), 0, found.id());
+        return new DeadLetter(
+                x,
+                LetterIds.rowId(found.id()),
+                Headers.empty(),
+                Bytes.utf8(""),
+                partition,
+                found.offset(),
+                0,
+                found.id());
     }
 
     private List<Step> steps(List<DeadLetter> batch) {
@@ -131,7 +145,9 @@ final class HiddenLetters {
             Row row = new Row(letter, Outcome.CLEARED);
             ConsumerRecord<byte[], byte[]> original = originals.get(letter.offset());
             if (original != null) {
-                steps.add(new Step(row, List.of(new ProducerRecord<>(topic, partition, key, original.value(), original.headers()))));
+                steps.add(new Step(
+                        row,
+                        List.of(new ProducerRecord<>(topic, partition, key, original.value(), original.headers()))));
             } else if (letter.offset() == OBSOLETE) {
                 steps.add(new Step(row, List.of(new ProducerRecord<>(topic, partition, key, null))));
             }

@@ -1,15 +1,15 @@
 package io.tailrace.operations;
 
-import java.util.stream.Collectors;
-import java.util.regex.Pattern;
-import java.util.List;
-import java.util.HexFormat;
-import java.security.NoSuchAlgorithmException;
-import java.security.MessageDigest;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Letter ids, {@code <row id>~<16 hex digits>}: they tell apart the dead letters of rows that share an id. The format is stored in topics. */
 final class LetterIds {
@@ -22,14 +22,14 @@ final class LetterIds {
     private static final List<HeaderName> OF_COMMAND = List.of(HeaderName.CE_SOURCE);
 
     /** A seq is unique within a partition, and the ordering key determines the partition. */
-    private static final List<HeaderName> OF_EVENT = List.of(HeaderName.CE_SOURCE, HeaderName.SEQ, HeaderName.CE_PARTITIONKEY);
+    private static final List<HeaderName> OF_EVENT =
+            List.of(HeaderName.CE_SOURCE, HeaderName.SEQ, HeaderName.CE_PARTITIONKEY);
 
     private LetterIds() {}
 
     static String of(String x, String rowId, Headers headers) {
-        String identity = (x.equals(Topics.COMMANDS) ? OF_COMMAND : OF_EVENT).stream()
-                .map(name -> headers.text(name).orElse(""))
-                .collect(Collectors.joining("\n"));
+        String identity = (x.equals(Topics.COMMANDS) ? OF_COMMAND : OF_EVENT)
+                .stream().map(name -> headers.text(name).orElse("")).collect(Collectors.joining("\n"));
         return rowId + "~" + sha256(identity).substring(0, DIGITS);
     }
 
@@ -47,7 +47,9 @@ final class LetterIds {
 
     static String sha256(String text) {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Bytes.utf8(text).array()));
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256")
+                            .digest(Bytes.utf8(text).array()));
         } catch (NoSuchAlgorithmException impossible) {
             throw new IllegalStateException("every Java platform has SHA-256; this one does not", impossible);
         }

@@ -1,20 +1,20 @@
 package io.tailrace.operations;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.CompactedTopic.Live;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.util.HashMap;
-import java.time.Duration;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.CompactedTopic.Live;
-import io.tailrace.broker.CompactedTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * Derives the live dead letters from the records of their topic.
@@ -87,12 +87,17 @@ final class LetterLog<T> {
     /** The live letters, each combined with its {@link DeadLetter#key()}. */
     <R> List<R> live(BiFunction<T, String, R> withKey) {
         return letters.entrySet().stream()
-                .map(each -> withKey.apply(each.getValue().kept(), isHidden(each) ? each.getKey() : each.getValue().recordKey()))
+                .map(each -> withKey.apply(
+                        each.getValue().kept(),
+                        isHidden(each) ? each.getKey() : each.getValue().recordKey()))
                 .toList();
     }
 
     List<T> hidden() {
-        return letters.entrySet().stream().filter(this::isHidden).map(each -> each.getValue().kept()).toList();
+        return letters.entrySet().stream()
+                .filter(this::isHidden)
+                .map(each -> each.getValue().kept())
+                .toList();
     }
 
     /** Keys of copies whose letter the router has since removed or written again, under the row id. */

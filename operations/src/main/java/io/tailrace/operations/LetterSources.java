@@ -37,9 +37,8 @@ final class LetterSources {
     }
 
     boolean mayBeIn(SourceConfig source, DeadLetter letter) {
-return sources.size() == 1 || letter.source().isEmpty() || source.equals(sources.get(letter.source()));
-}
-
+        return sources.size() == 1 || letter.source().isEmpty() || source.equals(sources.get(letter.source()));
+    }
 
     /** It is of a row, and names a database that the configuration does not: if the row is in none of ours, it is not ours. */
     boolean isElsewhere(DeadLetter letter) {

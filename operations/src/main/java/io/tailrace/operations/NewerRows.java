@@ -217,7 +217,10 @@ final class NewerRows {
             Key key = new Key(headers.text(HeaderName.CE_SOURCE).orElse(""), orderingKey.get());
             NavigableMap<Place, Long> letters = counts.get(key);
             if (letters == null
-                    || dead.contains(LetterIds.of(Topics.EVENTS, headers.text(HeaderName.CE_ID).orElse(""), headers.with(HeaderName.SEQ, place.get().text())))
+                    || dead.contains(LetterIds.of(
+                            Topics.EVENTS,
+                            headers.text(HeaderName.CE_ID).orElse(""),
+                            headers.with(HeaderName.SEQ, place.get().text())))
                     || waiting.has(key, place.get())) {
                 return;
             }

@@ -1,34 +1,34 @@
 package io.tailrace.operations;
 
-import io.tailrace.operations.LetterTransactions.Step;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.common.GroupState;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.admin.Admin;
-import java.util.stream.Stream;
-import java.util.Set;
-import java.util.Objects;
-import java.util.Map;
-import java.util.List;
-import java.util.HashMap;
-import java.util.ArrayList;
-import java.sql.SQLException;
-import java.sql.ResultSet;
-import java.sql.PreparedStatement;
-import java.sql.Connection;
-import io.tailrace.contract.record.Kind;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Ask;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Kind;
+import io.tailrace.operations.LetterTransactions.Step;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Deletes what is left of a subscription that was removed from the configuration. Every step can be repeated, so a second run finishes one
@@ -61,7 +61,9 @@ public final class RemovedSubscription {
             throw new StartRefused("'%s' is not a valid subscription name".formatted(name));
         }
         if (config.subscriptionNames().contains(name)) {
-            throw new StartRefused("subscription %s is configured: remove it from 'subscriptions' and restart executors and routers first".formatted(name));
+            throw new StartRefused(
+                    "subscription %s is configured: remove it from 'subscriptions' and restart executors and routers first"
+                            .formatted(name));
         }
         this.config = config;
         this.topics = config.topicNames();
@@ -80,9 +82,15 @@ public final class RemovedSubscription {
         try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
             refuseIfRunning(admin);
             Set<String> existing = Ask.await(admin.listTopics().names());
-            own = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name)).filter(existing::contains).toList();
+            own = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))
+                    .filter(existing::contains)
+                    .toList();
             String retry = topics.retry(Topics.EVENTS);
-            partitions = Objects.requireNonNull(Ask.await(admin.describeTopics(List.of(retry)).allTopicNames()).get(retry)).partitions().size();
+            partitions = Objects.requireNonNull(
+                            Ask.await(admin.describeTopics(List.of(retry)).allTopicNames())
+                                    .get(retry))
+                    .partitions()
+                    .size();
         }
         Found found = new Found(
                 count(TableNames.DELIVERY, OPEN),
@@ -106,9 +114,13 @@ public final class RemovedSubscription {
     private void refuseIfRunning(Admin admin) {
         String prefix = config.namespace().executorGroup(name, "");
         for (var group : Ask.await(admin.listGroups().all())) {
-            boolean isIdle = group.groupState().filter(state -> state == GroupState.EMPTY || state == GroupState.DEAD).isPresent();
+            boolean isIdle = group.groupState()
+                    .filter(state -> state == GroupState.EMPTY || state == GroupState.DEAD)
+                    .isPresent();
             if (group.groupId().startsWith(prefix) && !isIdle) {
-                throw new StartRefused("an executor still runs subscription %s (group %s): restart it without the subscription first".formatted(name, group.groupId()));
+                throw new StartRefused(
+                        "an executor still runs subscription %s (group %s): restart it without the subscription first"
+                                .formatted(name, group.groupId()));
             }
         }
     }
@@ -116,7 +128,8 @@ public final class RemovedSubscription {
     private long count(String table, String condition) {
         long rows = 0;
         for (SourceConfig source : config.sources()) {
-            String sql = "SELECT count(*) FROM %s WHERE %s".formatted(source.tables().qualified(table), condition);
+            String sql =
+                    "SELECT count(*) FROM %s WHERE %s".formatted(source.tables().qualified(table), condition);
             rows += new Database(source).call("counting rows of subscription " + name, connection -> {
                 try (PreparedStatement statement = connection.prepareStatement(sql)) {
                     statement.setString(1, name);
@@ -149,22 +162,37 @@ public final class RemovedSubscription {
     }
 
     private List<DeadLetter> letters() {
-        return new DeadLetters(config).heads(name, Selection.ALL).stream().map(DeadLetters.Head::letter).toList();
+        return new DeadLetters(config)
+                .heads(name, Selection.ALL).stream()
+                        .map(DeadLetters.Head::letter)
+                        .toList();
     }
 
     private void clearLetters(Replay.Order order) {
         ReplayRecords records = new ReplayRecords(config, order);
-        Replay.Report report = new LetterTransactions(config).run(name, order, DeadLetters.BATCH_ROWS, this::letters, batch -> batch.stream()
-                .map(letter -> new Step(new Replay.Row(letter, Replay.Outcome.CLEARED), records.clear(letter, "subscription forgotten")))
-                .toList());
+        Replay.Report report = new LetterTransactions(config)
+                .run(
+                        name,
+                        order,
+                        DeadLetters.BATCH_ROWS,
+                        this::letters,
+                        batch -> batch.stream()
+                                .map(letter -> new Step(
+                                        new Replay.Row(letter, Replay.Outcome.CLEARED),
+                                        records.clear(letter, "subscription forgotten")))
+                                .toList());
         if (report.ending() != Replay.Ending.COMPLETE) {
-            throw new OperationFailed("dead letters of %s are left (%s %s): run it again".formatted(name, report.ending(), report.because()));
+            throw new OperationFailed("dead letters of %s are left (%s %s): run it again"
+                    .formatted(name, report.ending(), report.because()));
         }
     }
 
     private ProducerRecord<byte[], byte[]> note(Replay.Order order) {
         String line = "forgotten: subscription=%s by=%s why=%s".formatted(name, order.by(), order.why());
-        return new ProducerRecord<>(topics.operations(), Bytes.utf8("forgotten/" + name + "/" + order.id()).array(), Bytes.utf8(OneLine.whole(line)).array());
+        return new ProducerRecord<>(
+                topics.operations(),
+                Bytes.utf8("forgotten/" + name + "/" + order.id()).array(),
+                Bytes.utf8(OneLine.whole(line)).array());
     }
 
     /** One for each task. Its key hashes to the task's partition, because the task repeats the request under that key. */
@@ -180,7 +208,9 @@ public final class RemovedSubscription {
             keys.putIfAbsent(Utils.toPositive(Utils.murmur2(key)) % partitions, key);
         }
         List<ProducerRecord<byte[], byte[]>> requests = new ArrayList<>();
-        keys.values().forEach(key -> requests.add(new ProducerRecord<>(topics.retry(Topics.EVENTS), null, key, null, KafkaHeaders.to(headers))));
+        keys.values()
+                .forEach(key -> requests.add(
+                        new ProducerRecord<>(topics.retry(Topics.EVENTS), null, key, null, KafkaHeaders.to(headers))));
         return requests;
     }
 }

@@ -79,7 +79,7 @@ final class ReplayRecords {
         Headers headers = letter.headers();
         boolean mayHalt = !letter.x().equals(Topics.COMMANDS) // Of a command the row tells the router.
                 && !letter.isOrder() // Its headers name a row that has a letter of its own.
-&& letter.orderingKey().isPresent()
+                && letter.orderingKey().isPresent()
                 && headers.text(HeaderName.CE_SOURCE).isPresent()
                 && headers.place(HeaderName.SEQ).isPresent();
         return mayHalt
@@ -157,6 +157,11 @@ final class ReplayRecords {
     /** To the partition the dead letter was read from: elsewhere it would take nothing away. */
     private ProducerRecord<byte[], byte[]> tombstone(DeadLetter letter) {
         byte[] key = Bytes.utf8(letter.key()).array();
-        return new ProducerRecord<>(topics.deadLetters(letter.x()), letter.partition(), key, null, KafkaHeaders.to(LetterIds.identity(letter.headers())));
+        return new ProducerRecord<>(
+                topics.deadLetters(letter.x()),
+                letter.partition(),
+                key,
+                null,
+                KafkaHeaders.to(LetterIds.identity(letter.headers())));
     }
 }

@@ -1,10 +1,10 @@
 package io.tailrace.operations;
 
-import java.util.stream.Collectors;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Which dead letters are meant: those that fit everything that is said.

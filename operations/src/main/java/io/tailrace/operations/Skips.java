@@ -44,8 +44,8 @@ final class Skips {
 
     Report skip(String x, Selection selection, Order order) {
         List<DeadLetter> letters = live.apply(x, selection);
-Selection exact = letters.isEmpty() ? selection : selection.narrowedTo(letters);
-List<Row> rows = judged(letters);
+        Selection exact = letters.isEmpty() ? selection : selection.narrowedTo(letters);
+        List<Row> rows = judged(letters);
         if (order.dryRun() || rows.stream().noneMatch(Skips::isToBeSkipped)) {
             // Without any nobody's replay is ended for nothing.
             return new Report(order, rows, 0, Ending.COMPLETE);

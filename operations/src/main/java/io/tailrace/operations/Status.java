@@ -203,7 +203,8 @@ public final class Status {
 
     private List<DeadLetter> deadLetters(String x) {
         CompactedTopic topic = new CompactedTopic(kafka, config.topicNames().deadLetters(x));
-return LetterLog.read(topic, x, PATIENCE, live -> Optional.of(DeadLetter.headOf(x, live))).live(DeadLetter::withKey);
+        return LetterLog.read(topic, x, PATIENCE, live -> Optional.of(DeadLetter.headOf(x, live)))
+                .live(DeadLetter::withKey);
     }
 
     private static Map<String, Long> byReason(List<DeadLetter> letters) {

@@ -33,8 +33,8 @@ final class WaitingRows {
 
     private static final int HALTED = 3;
 
-/** The router stores a longer ordering key as its digest. */
-private static final int MAX_KEY_LENGTH = 512;
+    /** The router stores a longer ordering key as its digest. */
+    private static final int MAX_KEY_LENGTH = 512;
 
     private final String x;
 
@@ -69,8 +69,10 @@ private static final int MAX_KEY_LENGTH = 512;
 
     /** Rows of the key that are on its lane, in order: whether the key stops at them. */
     NavigableMap<Place, Boolean> lane(Key key) {
-        Key stored = key.key().length() <= MAX_KEY_LENGTH ? key : new Key(key.source(), "sha-256:" + LetterIds.sha256(key.key()));
-return waiting.getOrDefault(stored, Collections.emptyNavigableMap());
+        Key stored = key.key().length() <= MAX_KEY_LENGTH
+                ? key
+                : new Key(key.source(), "sha-256:" + LetterIds.sha256(key.key()));
+        return waiting.getOrDefault(stored, Collections.emptyNavigableMap());
     }
 
     private void apply(ConsumerRecord<byte[], byte[]> record) {

@@ -105,14 +105,18 @@ class NewerRowsTest {
 
     @Test
     void ofTwoLettersWithOneIdOneIsSkippedAndALongKeyIsSeenToStop() throws Exception {
-        admin.createTopics(List.of(new NewTopic(changelog(), 1, (short) 1))).all().get();
+        admin.createTopics(List.of(new NewTopic(changelog(), 1, (short) 1)))
+                .all()
+                .get();
         String longKey = "k".repeat(600);
         new ParkedRows(config).park(Topics.EVENTS, "row-2", longKey, "inline", "{}");
         row(longKey, 0, RowState.HALTED);
         row("k", 2, RowState.HALTED);
         List<DeadLetter> both = deadLetters.list(Topics.EVENTS, Selection.ofRows(Set.of("row-2")));
         assertThat(deadLetters.halts(both).byRow()).hasSize(2);
-        assertThat(deadLetters.skip(Set.of(both.get(1).letterId()), new Order("s", "operator", false)).rows())
+        assertThat(deadLetters
+                        .skip(Set.of(both.get(1).letterId()), new Order("s", "operator", false))
+                        .rows())
                 .extracting(row -> row.letter().orderingKey().orElse("") + " " + row.outcome())
                 .containsExactly("k SKIPPED");
     }

@@ -102,7 +102,8 @@ final class ParkedRows {
     void parkAt(String x, String rowId, String source, int offset, @Nullable String value) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", offset, "inline", String.valueOf(value));
         Headers headers = KafkaHeaders.from(letter.headers()).with(HeaderName.CE_SOURCE, source);
-        write(List.of(new ProducerRecord<>(letter.topic(), null, letter.key(), value == null ? null : letter.value(), KafkaHeaders.to(headers))));
+        write(List.of(new ProducerRecord<>(
+                letter.topic(), null, letter.key(), value == null ? null : letter.value(), KafkaHeaders.to(headers))));
     }
 
     /** A letter that was written, and whose row failed last, so long ago. */

@@ -1,19 +1,20 @@
 package io.tailrace.operations;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Replay.Order;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import io.tailrace.broker.ClientSettings;
-import java.util.Map;
-import java.time.Duration;
-import io.tailrace.testkit.TopicReader;
-import io.tailrace.contract.config.TailraceConfig;
-import java.util.List;
-import io.tailrace.testkit.Stack;
-import io.tailrace.testkit.RealParts;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** What {@code subscriptions forget} does to tables and topics. */
 @RealParts
@@ -47,10 +48,17 @@ class RemovedSubscriptionTest {
         assertThat(billing.forget(dry)).isEqualTo(found);
         assertThat(billing.forget(real)).isEqualTo(found);
         assertThat(billing.forget(dry)).isEqualTo(new RemovedSubscription.Found(0, 0, 0, List.of(dlq)));
-        assertThat(new RemovedSubscription(config, "mail").forget(dry)).isEqualTo(new RemovedSubscription.Found(1, 1, 0, List.of()));
+        assertThat(new RemovedSubscription(config, "mail").forget(dry))
+                .isEqualTo(new RemovedSubscription.Found(1, 1, 0, List.of()));
         assertThat(stack.reader().read(config.topicNames().retry("events")))
                 .allSatisfy(request -> assertThat(TopicReader.headers(request))
-                        .isEqualTo(Map.of("tailrace-kind", "control", "tailrace-control", "forget", "tailrace-subscription", "billing")))
+                        .isEqualTo(Map.of(
+                                "tailrace-kind",
+                                "control",
+                                "tailrace-control",
+                                "forget",
+                                "tailrace-subscription",
+                                "billing")))
                 .extracting(ConsumerRecord::partition)
                 .containsExactlyInAnyOrder(0, 1, 2, 3);
     }

@@ -1,33 +1,30 @@
 package io.tailrace.operations;
 
-import io.tailrace.router.topology.RouterTopology;
-import io.tailrace.broker.TopicKeeper;
-import io.tailrace.operations.Replay.Outcome;
-import io.tailrace.operations.Replay.Order;
-import org.junit.jupiter.api.BeforeEach;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.clients.admin.Admin;
-import io.tailrace.contract.Health;
-import io.tailrace.contract.Part;
-import io.tailrace.contract.record.Bytes;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Map;
-import java.util.Set;
-import java.time.Instant;
-import java.time.Duration;
-import io.tailrace.testkit.TopicReader;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.broker.CompactedTopic;
 import static io.tailrace.contract.name.Topics.COMMANDS;
 import static io.tailrace.contract.name.Topics.EVENTS;
-import java.util.List;
-import io.tailrace.testkit.Stack;
-import io.tailrace.testkit.RealParts;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.TopicKeeper;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.Replay.Order;
+import io.tailrace.operations.Replay.Outcome;
+import io.tailrace.router.topology.RouterTopology;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Rows that share an id keep a dead letter each. */
 @RealParts
@@ -48,7 +45,13 @@ class SharedIdsTest {
     void topics(Stack stack) throws Exception {
         this.stack = stack;
         tables = Tables.on(stack);
-        config = ParkedRows.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", stack.postgres().port(), stack.database(), 1);
+        config = ParkedRows.config(
+                stack.namespace(),
+                stack.bootstrapServers(),
+                "127.0.0.1",
+                stack.postgres().port(),
+                stack.database(),
+                1);
         parked = new ParkedRows(config);
         letters = new DeadLetters(config);
     }
@@ -66,12 +69,14 @@ class SharedIdsTest {
         letters.discard(EVENTS, only(EVENTS, "e"), ORDER);
         assertThat(listed(EVENTS)).containsExactly("b", "c", "d");
 
-        assertThat(new HiddenLetters(config, EVENTS, 0, 3).copy()).as("in slices").isEqualTo(3);
+        assertThat(new HiddenLetters(config, EVENTS, 0, 3).copy())
+                .as("in slices")
+                .isEqualTo(3);
         assertThat(compacted(EVENTS)).containsExactlyInAnyOrder("b", "c", "d");
         try (Admin admin = stack.admin()) {
-// Letters expire only where it is known that no key stops at them.
-new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.changelogs(config));
-}
+            // Letters expire only where it is known that no key stops at them.
+            new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.changelogs(config));
+        }
         letters.expire(EVENTS, Selection.ALL, Instant.now().plusSeconds(3600), new Order("dry", "operator", true));
         letters.expire(EVENTS, only(EVENTS, "c"), Instant.now().plusSeconds(3600), ORDER);
         assertThat(listed(EVENTS)).containsExactly("b", "d");
@@ -88,12 +93,14 @@ new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.cha
         parked.parkAt(COMMANDS, ID, "shop/north", 1, "outdated");
         parked.parkAt(COMMANDS, ID, "shop/north", 2, "north");
         parked.parkAt(COMMANDS, ID, "shop/south", 1, "south");
-        try (Part guard = new DeadLetterGuard(new NoRouter(), config); Admin admin = stack.admin()) {
+        try (Part guard = new DeadLetterGuard(new NoRouter(), config);
+                Admin admin = stack.admin()) {
             guard.start();
             stack.reader().awaitCount(4, PATIENCE, topic);
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
             assertThat(admin.describeConfigs(List.of(resource)).all().get().values())
-                    .extracting(settings -> settings.get("min.compaction.lag.ms").value())
+                    .extracting(
+                            settings -> settings.get("min.compaction.lag.ms").value())
                     .containsExactly("604800000");
         }
         assertThat(compacted(COMMANDS)).containsExactlyInAnyOrder("north", "south");
@@ -115,7 +122,9 @@ new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.cha
     @Test
     void lettersWithoutPayloadGetTheirOwnFromTheRawTopic() throws Exception {
         for (int n = 0; n < 2; n++) {
-            stack.execute("INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.order-placed', 'k', '%s')".formatted(ID, n));
+            stack.execute(
+                    "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.order-placed', 'k', '%s')"
+                            .formatted(ID, n));
             parked.capture(ID, Integer.toString(n), "token");
             parked.parkReference(ID, "omitted", 0, n);
         }
@@ -139,28 +148,38 @@ new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.cha
     @Test
     void discardingAnUnreadableControlRecordDoesNotDiscardItsRow() {
         parked.parkMalformed(EVENTS, "retry-0@7", "control");
-        assertThat(letters.discard(EVENTS, Set.of("retry-0@7"), ORDER).count(Outcome.CLEARED)).isEqualTo(1);
+        assertThat(letters.discard(EVENTS, Set.of("retry-0@7"), ORDER).count(Outcome.CLEARED))
+                .isEqualTo(1);
         assertThat(stack.reader().read(config.topicNames().retry(EVENTS))).isEmpty();
     }
 
     private Selection only(String x, String value) {
         return Selection.ofRows(Set.of(letters.list(x, Selection.ALL).stream()
-                .filter(letter -> letter.value().utf8().equals(value)).findAny().orElseThrow().letterId()));
+                .filter(letter -> letter.value().utf8().equals(value))
+                .findAny()
+                .orElseThrow()
+                .letterId()));
     }
 
     private List<String> listed(String x) {
-        return letters.list(x, Selection.ALL).stream().map(letter -> letter.value().utf8()).toList();
+        return letters.list(x, Selection.ALL).stream()
+                .map(letter -> letter.value().utf8())
+                .toList();
     }
 
     /** What compaction leaves, and what release 0.1.0 reads. */
     private List<String> compacted(String x) {
-        return new CompactedTopic(config.kafka(), config.topicNames().deadLetters(x)).read(PATIENCE).values().stream()
-                .map(live -> live.value().utf8()).toList();
+        return new CompactedTopic(config.kafka(), config.topicNames().deadLetters(x))
+                .read(PATIENCE).values().stream()
+                        .map(live -> live.value().utf8())
+                        .toList();
     }
 
     private List<String> replayed() {
         return stack.reader().read(config.topicNames().retry(EVENTS)).stream()
-                .filter(record -> record.value() != null).map(record -> Bytes.of(record.value()).utf8()).toList();
+                .filter(record -> record.value() != null)
+                .map(record -> Bytes.of(record.value()).utf8())
+                .toList();
     }
 
     private static final class NoRouter implements Part {

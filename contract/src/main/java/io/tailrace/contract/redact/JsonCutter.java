@@ -1,14 +1,13 @@
 package io.tailrace.contract.redact;
 
-import java.io.ByteArrayOutputStream;
-import java.util.BitSet;
 import io.tailrace.contract.redact.SecretPath.Element;
 import io.tailrace.contract.redact.SecretPath.Field;
 import io.tailrace.contract.redact.SecretPath.Step;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -135,7 +134,8 @@ final class JsonCutter {
             case '[' -> array(leads, isSecret);
             case '"' -> {
                 string();
-                if (isSecret && values.size() <= Veil.MOST_VALUES) { values.add(raw(start + 1, at - 1));
+                if (isSecret && values.size() <= Veil.MOST_VALUES) {
+                    values.add(raw(start + 1, at - 1));
                     values.add(text(start, at));
                 }
             }
@@ -144,7 +144,8 @@ final class JsonCutter {
             case 'n' -> literal("null");
             default -> {
                 number();
-                if (isSecret && values.size() <= Veil.MOST_VALUES) { values.add(raw(start, at));
+                if (isSecret && values.size() <= Veil.MOST_VALUES) {
+                    values.add(raw(start, at));
                     values.add(Double.toString(Double.parseDouble(raw(start, at))));
                 }
             }

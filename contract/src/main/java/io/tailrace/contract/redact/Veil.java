@@ -36,10 +36,10 @@ public final class Veil {
 
     static Veil of(Collection<String> secrets) {
         // Before blanks are dropped: the collector stops beyond this number, so secrets may be missing.
-if (secrets.size() > MOST_VALUES) {
-return WHOLE;
-}
-// The longest first: what is left of it after a shorter one would still tell something.
+        if (secrets.size() > MOST_VALUES) {
+            return WHOLE;
+        }
+        // The longest first: what is left of it after a shorter one would still tell something.
         List<String> values = secrets.stream()
                 .filter(value -> !value.isBlank())
                 .distinct()

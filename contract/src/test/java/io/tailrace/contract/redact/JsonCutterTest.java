@@ -1,24 +1,31 @@
 package io.tailrace.contract.redact;
 
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** The limit on collected secrets. */
 class JsonCutterTest {
 
     @Test
     void beyondTheLimitAllIsCutAndErrorTextsAreWithheld() throws Exception {
-        Bytes json = Bytes.utf8(IntStream.range(0, 5_000).mapToObj(n -> "\"pin-" + n + "\"")
+        Bytes json = Bytes.utf8(IntStream.range(0, 5_000)
+                .mapToObj(n -> "\"pin-" + n + "\"")
                 .collect(Collectors.joining(",", "{\"pins\":[\"\",\" \",", "]}")));
         SecretPaths secrets = SecretPaths.of(List.of("pins[*]"));
 
-        assertThat(JsonCutter.find(json.array(), List.of(SecretPath.parse("pins[*]"))).values().size()).isEqualTo(Veil.MOST_VALUES + 1);
-        assertThat(secrets.cut(json, "application/json").orElseThrow().utf8()).isEqualTo("{\"pins\":[" + "null,".repeat(5_001) + "null]}");
-        assertThat(secrets.veil(json, "application/json", Headers.empty()).over("refused pin-4999")).isEqualTo(Veil.HIDDEN);
+        assertThat(JsonCutter.find(json.array(), List.of(SecretPath.parse("pins[*]")))
+                        .values()
+                        .size())
+                .isEqualTo(Veil.MOST_VALUES + 1);
+        assertThat(secrets.cut(json, "application/json").orElseThrow().utf8())
+                .isEqualTo("{\"pins\":[" + "null,".repeat(5_001) + "null]}");
+        assertThat(secrets.veil(json, "application/json", Headers.empty()).over("refused pin-4999"))
+                .isEqualTo(Veil.HIDDEN);
     }
 }

@@ -65,9 +65,9 @@ public record DeadLetters(String topic, LetterForm form) {
     private static final int MAX_ID_LENGTH = 512;
 
     /** Room for the longer key of a copy, which a letter gets when another row uses its id. */
-private static final int LETTER_ID_BYTES = 18;
+    private static final int LETTER_ID_BYTES = 18;
 
-/** Of a header that is cut. */
+    /** Of a header that is cut. */
     private static final int SHORT = 1024;
 
     /** Cut first when the delivery headers are too long together: a person misses them least in this order. */
@@ -110,7 +110,8 @@ private static final int LETTER_ID_BYTES = 18;
     /** Removes a dead letter. The headers say which one, since several rows may share the id. */
     Outgoing tombstone(String rowId, Headers row) {
         Headers.Builder identity = Headers.builder();
-        List.of(HeaderName.CE_SOURCE, SEQ, HeaderName.CE_PARTITIONKEY).forEach(name -> identity.putIfPresent(name, row.text(name).orElse(null)));
+        List.of(HeaderName.CE_SOURCE, SEQ, HeaderName.CE_PARTITIONKEY)
+                .forEach(name -> identity.putIfPresent(name, row.text(name).orElse(null)));
         return new Outgoing(topic, Bytes.utf8(rowId), null, identity.build());
     }
 

@@ -1,9 +1,9 @@
 package io.tailrace.router.deadletter;
 
-import io.tailrace.router.decode.Decoded;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.router.decode.Decoded;
 import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.deliver.Outgoing;
 import io.tailrace.router.observe.RouterMetrics;

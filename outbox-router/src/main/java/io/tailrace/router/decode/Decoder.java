@@ -165,10 +165,11 @@ public final class Decoder {
      * Of what the engine gave up, or what did not fit, the record holds only a part: to replay it, or to deliver it from a lane, would deliver
      * less than was committed. Executors read an omitted payload themselves.
      */
-private boolean isAPart(Headers headers, Kind kind) {
-boolean isForExecutors = kinds.contains(Kind.DEAD);
+    private boolean isAPart(Headers headers, Kind kind) {
+        boolean isForExecutors = kinds.contains(Kind.DEAD);
         boolean isCutShort = text(headers, HeaderName.STAGE).equals(CAPTURE)
-                || !isForExecutors && headers.reason().filter(Reason.TOO_LARGE::equals).isPresent()
+                || !isForExecutors
+                        && headers.reason().filter(Reason.TOO_LARGE::equals).isPresent()
                         && text(headers, HeaderName.PAYLOAD).equals("omitted");
         return (kind == Kind.REPLAY || kind == Kind.EVENT) && isCutShort;
     }

@@ -58,14 +58,15 @@ public final class EventFlow implements Attempts {
     private final HaltedHeads operators;
     private final Lateness lateness;
     private final Endings endings;
-private final Forgetting forgetting;
+    private final Forgetting forgetting;
 
     /** Where rows that wait are shown. */
     private final String retryTopic;
 
     /** @param redaction of copies on the audit feed */
-    public EventFlow(Surroundings around, Decider decider, Parking parking, Redaction redaction, Forgetting forgetting) {
-this.forgetting = forgetting;
+    public EventFlow(
+            Surroundings around, Decider decider, Parking parking, Redaction redaction, Forgetting forgetting) {
+        this.forgetting = forgetting;
         this.around = around;
         this.decider = decider;
         this.parking = parking;
@@ -90,9 +91,9 @@ this.forgetting = forgetting;
             return Deed.NONE;
         }
         if (Forgetting.isRequest(record)) {
-return forgetting.plan(record);
-}
-return RETURNED.decode(record)
+            return forgetting.plan(record);
+        }
+        return RETURNED.decode(record)
                 .match(
                         word -> word.kind() == Kind.CONTROL
                                 ? operators.hear(word)

@@ -1,16 +1,16 @@
 package io.tailrace.router.flow;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.List;
-import io.tailrace.router.lane.Budget;
-import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.deliver.Outbound;
-import io.tailrace.router.decode.RawRecord;
-import io.tailrace.contract.record.Kind;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Kind;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.deliver.Outbound;
+import io.tailrace.router.deliver.Outgoing;
+import io.tailrace.router.lane.Budget;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Deletes a task's state of a removed subscription, when {@code subscriptions forget} asks for it through the retry topic of events. One
@@ -38,7 +38,9 @@ public final class Forgetting {
         Headers headers = record.headers();
         return headers.kind().filter(Kind.CONTROL::equals).isPresent()
                 && headers.text(HeaderName.CONTROL).filter("forget"::equals).isPresent()
-                && headers.text(HeaderName.SUBSCRIPTION).filter(Topics::isSubscriptionName).isPresent();
+                && headers.text(HeaderName.SUBSCRIPTION)
+                        .filter(Topics::isSubscriptionName)
+                        .isPresent();
     }
 
     Deed plan(RawRecord request) {
@@ -48,9 +50,13 @@ public final class Forgetting {
 
     private void forget(String subscription, RawRecord request) {
         if (configured.contains(subscription)) {
-            LOG.warn("Subscription is not forgotten, this router is configured with it; restart the router without it and repeat"
-                    + " 'tailrace subscriptions forget': subscription={} partition={}", subscription, request.partition());
-        } else if (around.lanes().forget(subscription, around.clock().millis(), new Budget(ROWS_PER_REQUEST, 0, () -> 0))) {
+            LOG.warn(
+                    "Subscription is not forgotten, this router is configured with it; restart the router without it and repeat"
+                            + " 'tailrace subscriptions forget': subscription={} partition={}",
+                    subscription,
+                    request.partition());
+        } else if (around.lanes()
+                .forget(subscription, around.clock().millis(), new Budget(ROWS_PER_REQUEST, 0, () -> 0))) {
             around.past().finished().forget(subscription);
             around.past().absent().remove(subscription);
             LOG.info("Subscription forgotten: subscription={} partition={}", subscription, request.partition());

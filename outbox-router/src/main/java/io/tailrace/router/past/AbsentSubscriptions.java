@@ -57,7 +57,7 @@ public final class AbsentSubscriptions {
     }
 
     /** Deletes the note: the subscription is configured again, or forgotten. */
-public void remove(String subscription) {
+    public void remove(String subscription) {
         since.remove(subscription);
         store.delete(key(subscription));
     }

@@ -79,7 +79,9 @@ public final class Finished {
     /** Deletes the entries of a subscription. */
     public void forget(String subscription) {
         for (Entry entry : slots) {
-            if (entry != null && (entry.row().startsWith(subscription + ' ') || entry.row().startsWith(LET_GO + subscription + ' '))) {
+            if (entry != null
+                    && (entry.row().startsWith(subscription + ' ')
+                            || entry.row().startsWith(LET_GO + subscription + ' '))) {
                 byRow.remove(entry.row());
                 store.delete(slot(entry.number()));
             }

@@ -1,6 +1,5 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.router.flow.Forgetting;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.deadletter.DeadLetters;
@@ -11,6 +10,7 @@ import io.tailrace.router.due.Agenda;
 import io.tailrace.router.due.DueStore;
 import io.tailrace.router.flow.CommandFlow;
 import io.tailrace.router.flow.EventFlow;
+import io.tailrace.router.flow.Forgetting;
 import io.tailrace.router.flow.GiveUp;
 import io.tailrace.router.flow.Router;
 import io.tailrace.router.flow.SubscriptionFlow;
@@ -93,7 +93,8 @@ public record Assembly(
                 around,
                 outbound,
                 new GiveUp(Thrown::isSystemic),
-                new EventFlow(around, decider, events, rules.redaction(), new Forgetting(around, outbound, subscriptions)),
+                new EventFlow(
+                        around, decider, events, rules.redaction(), new Forgetting(around, outbound, subscriptions)),
                 new CommandFlow(around, decider, commands, rules.redaction(), ofCommands, ofEvents, topics.commands()),
                 all);
     }

@@ -68,7 +68,9 @@ class HaltBehaviourTest {
             assertThat(tombstone).hasSize(1);
             assertThat(tombstone.get(0).key()).isEqualTo("poison");
             assertThat(tombstone.get(0).value()).isNull();
-assertThat(tombstone.get(0).headers().entries()).extracting(Headers.Entry::key).containsExactly("ce_source", "tailrace-seq", "ce_partitionkey");
+            assertThat(tombstone.get(0).headers().entries())
+                    .extracting(Headers.Entry::key)
+                    .containsExactly("ce_source", "tailrace-seq", "ce_partitionkey");
             assertThat(rig.ids(DESTINATION)).containsExactly("second", "third");
         }
     }

@@ -1,6 +1,5 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.contract.header.HeaderName;
 import static io.tailrace.contract.config.RoutesConfig.Default.CONTEXT;
 import static io.tailrace.contract.header.HeaderName.ATTEMPT;
 import static io.tailrace.contract.header.HeaderName.BEHIND;
@@ -17,6 +16,7 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.router.decide.Destination;
@@ -83,9 +83,13 @@ class WaitsEndTest {
     @Test
     void aReplayThatIsTooLargeForThisRouterReachesItsSubscription() {
         try (Rig rig = new Rig(new CopiedStores(), new Rig.Instance(List.of(Rig.SUBSCRIPTION), 2_000, true))) {
-            Headers replay = Rig.raw("a", "sales.subscribed", "k", Kind.REPLAY).with(SEQ, "1:1").with(TURN, "1");
+            Headers replay = Rig.raw("a", "sales.subscribed", "k", Kind.REPLAY)
+                    .with(SEQ, "1:1")
+                    .with(TURN, "1");
             rig.pipe(rig.topics.retry(Rig.SUBSCRIPTION), replay, "k", "x".repeat(3_000));
-            assertThat(rig.read("shop.billing.redelivery")).extracting(each -> each.text(PAYLOAD)).containsExactly("omitted");
+            assertThat(rig.read("shop.billing.redelivery"))
+                    .extracting(each -> each.text(PAYLOAD))
+                    .containsExactly("omitted");
         }
     }
 
@@ -246,7 +250,10 @@ class WaitsEndTest {
 
     @Test
     void aSubscriptionThatIsForgottenLeavesEmptyStores() {
-        Headers forget = Headers.empty().with(KIND, "control").with(CONTROL, "forget").with(HeaderName.SUBSCRIPTION, Rig.SUBSCRIPTION);
+        Headers forget = Headers.empty()
+                .with(KIND, "control")
+                .with(CONTROL, "forget")
+                .with(HeaderName.SUBSCRIPTION, Rig.SUBSCRIPTION);
         CopiedStores left;
         try (Rig rig = new Rig(CONTEXT)) {
             answerOfSubscription(rig, Kind.DEAD, "stopped", 1);
@@ -271,7 +278,11 @@ class WaitsEndTest {
 
     private static void answerOfSubscription(Rig rig, Kind kind, String key, int row) {
         Headers answer = Rig.raw("row" + row, "sales.subscribed", key, kind)
-                .with(SEQ, "1:" + row).with(PLACE, "1:" + row).with(TURN, "1").with(WAIT, "10000").with(HALTS, "true");
+                .with(SEQ, "1:" + row)
+                .with(PLACE, "1:" + row)
+                .with(TURN, "1")
+                .with(WAIT, "10000")
+                .with(HALTS, "true");
         rig.pipe(rig.topics.retry(Rig.SUBSCRIPTION), answer, key, "payload");
     }
 
