@@ -209,9 +209,15 @@ public final class Upkeep implements Part {
                     "Upkeep is put off, it is tried until it works: source={} job={} {}",
                     source,
                     job.text(),
-                    why.toString());
+                    describe(why));
         }
         return afterFailure(again, why);
+    }
+
+    /** An undefined column (42703) means that the schema is older than this release. */
+    static String describe(Exception why) {
+        boolean isOldSchema = why instanceof SQLException sql && "42703".equals(sql.getSQLState());
+        return isOldSchema ? "the schema is too old, run tailrace db migrate: " + why : why.toString();
     }
 
     /** A whole clean-up each minute does not give a missing privilege. */

@@ -27,4 +27,10 @@ class UpkeepTest {
                 .isEqualTo(DAY);
         assertThat(Upkeep.afterFailure(DAY, new IllegalStateException("a bug"))).isEqualTo(DAY);
     }
+
+    @Test
+    void aMissingColumnNamesTheMigration() {
+        assertThat(Upkeep.describe(new SQLException("no column", "42703"))).contains("tailrace db migrate");
+        assertThat(Upkeep.describe(new SQLException("disk full", "53100"))).doesNotContain("migrate");
+    }
 }
