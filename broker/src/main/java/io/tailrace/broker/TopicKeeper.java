@@ -209,7 +209,7 @@ public final class TopicKeeper {
         }
     }
 
-    private Map<String, TopicSpec.Found> find(Collection<TopicSpec> specs) {
+    Map<String, TopicSpec.Found> find(Collection<TopicSpec> specs) {
         List<String> names = specs.stream().map(TopicSpec::name).toList();
         Map<String, KafkaFuture<TopicDescription>> described =
                 admin.describeTopics(names).topicNameValues();

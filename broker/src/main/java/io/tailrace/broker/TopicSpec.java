@@ -67,6 +67,11 @@ public record TopicSpec(
         Objects.requireNonNull(cleanup, "cleanup");
     }
 
+    /** The same with another partition count. */
+    TopicSpec withPartitions(int count) {
+        return new TopicSpec(name, count, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes);
+    }
+
     NewTopic toCreate() {
         return new NewTopic(name, partitions, (short) replication).configs(settingsToCreate());
     }

@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
@@ -204,7 +205,8 @@ final class EngineRun {
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_MS);
         try (Admin admin = Admin.create(settings)) {
             TopicKeeper keeper = new TopicKeeper(admin, config.kafka().bootstrapServers(), make);
-            keeper.ensure(catalog.engine());
+            new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)
+                    .ensure(catalog.engine(), List.of(), List.of());
             return keeper.ids(
                     List.of(catalog.rawEvents().name(), catalog.rawCommands().name()));
         }

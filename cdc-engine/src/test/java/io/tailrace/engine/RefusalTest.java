@@ -158,6 +158,9 @@ class RefusalTest {
             assertThat(stack.reader().awaitCount(40, EngineFixture.PATIENCE, topic))
                     .allSatisfy(record -> assertThat(record.partition()).isLessThan(3));
         }
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            fixture.awaitState(Health.State.READY);
+        }
     }
 
     @Test

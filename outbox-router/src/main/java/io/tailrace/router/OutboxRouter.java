@@ -1,6 +1,7 @@
 package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
@@ -243,7 +244,7 @@ public final class OutboxRouter implements Part {
         try {
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).router(config.subscriptionNames());
             // Changelogs are made by Streams, once: what was raised since does not reach them.
-            keeper(admin).ensure(specs, RouterTopology.changelogs(config));
+            ensureTopics(admin, specs, List.of());
             FirstOffsets firstOffsets = new FirstOffsets(admin, config);
             firstOffsets.ensure();
             run(admin, routes, firstOffsets);
@@ -329,7 +330,7 @@ public final class OutboxRouter implements Part {
                         .filter(spec -> sources.contains(spec.name()))
                         .toList();
         return () -> {
-            keeper(admin).ensure(List.of(), read);
+            ensureTopics(admin, List.of(), read);
             firstOffsets.ensure();
         };
     }
@@ -353,6 +354,12 @@ public final class OutboxRouter implements Part {
 
     private LetterForm letterForm() {
         return new LetterForm(config.topics().maxCarriedBytes(), config.router().streamsErrorHeaders());
+    }
+
+    private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> madeByOthers) {
+        TopicCatalog catalog = new TopicCatalog(topics, config.topics());
+        new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper(admin), catalog)
+                .ensure(specs, madeByOthers, RouterTopology.changelogs(config));
     }
 
     private TopicKeeper keeper(Admin admin) {

@@ -1,5 +1,6 @@
 package io.tailrace.engine.recover;
 
+import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
@@ -34,7 +35,9 @@ public final class RawTopics {
     Map<String, String> ensured() {
         try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
             TopicKeeper keeper = keeper(admin);
-            keeper.ensure(specs());
+            TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+            new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)
+                    .ensure(specs(), List.of(), List.of());
             return ids(keeper);
         }
     }
