@@ -120,11 +120,14 @@ final class Database {
     /**
      * Makes the tables of the product and the simulated surroundings.
      *
-     * @param name of the database
+     * @param owner of the tables
      */
-    static void prepare(Connection connection, String name) throws SQLException {
-        Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace("shop"), name));
+    static void prepare(Connection connection, Ownership owner) throws SQLException {
+        Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, owner);
+        Schema.partitionOutbox(connection, TableNames.DEFAULT, owner);
         try (Statement statement = connection.createStatement()) {
+            // Without column lists, as every undone alteration leaves it.
+            statement.execute("ALTER PUBLICATION " + owner.publication() + " SET TABLE tailrace.outbox, tailrace.internal_command");
             for (String sql : SIMULATED) {
                 statement.execute(sql);
             }
@@ -141,6 +144,11 @@ final class Database {
             }
             told = now;
         }
+        return connection;
+    }
+
+    /** The same for statements that do not depend on the time. */
+    Connection anyTime() {
         return connection;
     }
 

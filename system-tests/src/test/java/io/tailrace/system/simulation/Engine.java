@@ -4,7 +4,11 @@ import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.engine.source.Position;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /** The log of the database, and the engine's way through it: what it skips after a crash is for its own {@link ResumeCursor} to say. */
 final class Engine {
@@ -19,6 +23,18 @@ final class Engine {
     private long lastCommit = LSN_STEP;
     private int next;
     private int published;
+    private final Predicate<Sent> skips;
+    private final Set<Sent> skipped = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** @param skips whether the publication skips a row that commits now */
+    Engine(Predicate<Sent> skips) {
+        this.skips = skips;
+    }
+
+    /** Stands for a recovery from the tables: skipped rows after the position are published. */
+    void recover() {
+        skipped.clear();
+    }
 
     /** A transaction has committed. Its rows share an LSN, as those of one statement do. */
     void commit(List<Sent> records) {
@@ -26,6 +42,7 @@ final class Engine {
         long lsn = lastCommit + LSN_STEP;
         long commit = lsn + LSN_STEP;
         records.forEach(record -> log.add(new Entry(xid, lsn, lastCommit, commit, record)));
+        records.stream().filter(skips).forEach(skipped::add);
         lastCommit = commit;
     }
 
@@ -67,7 +84,7 @@ final class Engine {
         List<Sent> batch = new ArrayList<>();
         while (batch.size() < rows && next < log.size()) {
             Entry entry = log.get(next++);
-            if (cursor.takeRow(entry.commitBefore(), entry.xid(), entry.lsn())) {
+            if (!skipped.contains(entry.record()) && cursor.takeRow(entry.commitBefore(), entry.xid(), entry.lsn())) {
                 batch.add(entry.record());
             }
         }

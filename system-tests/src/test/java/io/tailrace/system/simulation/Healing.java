@@ -45,6 +45,7 @@ final class Healing {
     }
 
     void heal() throws SQLException {
+        world.publication().recover(world.engine());
         world.broker().heal();
         world.routing().heal();
         world.setClock(Duration.ZERO);

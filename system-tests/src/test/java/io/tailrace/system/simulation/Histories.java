@@ -84,6 +84,10 @@ final class Histories {
                 () -> new Step.Failover(1 + random.nextInt(6)),
                 () -> new Step.SetClock(any(new Duration[] {Duration.ZERO, Duration.ofHours(9), Duration.ofHours(-9)})),
                 () -> random.nextBoolean() ? new Step.Down(topic()) : new Step.Up(topic())));
+        // Rarer than the others: each alteration discards the server's cached plans.
+        if (random.nextInt(3) == 0) {
+            faults.add(() -> random.nextBoolean() ? new Step.Alter(any(Publication.Alteration.values())) : new Step.Recover());
+        }
         if (atLeastOnce) {
             faults.add(() -> new Step.Tear(any(new String[] {"lane", "parked", "due"})));
         }

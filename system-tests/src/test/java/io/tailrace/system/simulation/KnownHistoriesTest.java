@@ -168,6 +168,19 @@ class KnownHistoriesTest {
                     Failover 6
                     Cancel r1
                     """),
+            Map.entry("a table that leaves the publication between two checks", """
+                    lanes 1000 exactly-once
+                    Alter WITHOUT_OUTBOX
+                    Event r1 k1 a -
+                    Recover
+                    """),
+            Map.entry("a partition of the outbox that comes and goes", """
+                    lanes 1000 exactly-once
+                    Alter NEW_PARTITION
+                    Event r1 k1 a -
+                    Work
+                    Recover
+                    """),
             Map.entry("a command that waits behind another one and is put off", """
                     lanes 1000 exactly-once
                     Command r1 k2 PT0S UU

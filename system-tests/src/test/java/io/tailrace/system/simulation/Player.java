@@ -1,5 +1,7 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.schema.Ownership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,10 +21,11 @@ final class Player implements AutoCloseable {
 
     /** Over an empty database. */
     Player(String url, String name) throws SQLException, IOException {
+        Ownership owner = Ownership.of(new Namespace("shop"), name);
         try (Connection connection = DriverManager.getConnection(url)) {
-            Database.prepare(connection, name);
+            Database.prepare(connection, owner);
         }
-        this.sessions = new World.Sessions(session(url), session(url), session(url));
+        this.sessions = new World.Sessions(session(url), session(url), session(url), owner);
         this.directory = Files.createTempDirectory("tailrace-simulation-");
     }
 

@@ -227,6 +227,22 @@ sealed interface Step {
         }
     }
 
+    /** An administrator alters the publication or the partitions of the outbox. */
+    record Alter(Publication.Alteration how) implements Step {
+        @Override
+        public void in(World world) throws SQLException {
+            world.publication().alter(how);
+        }
+    }
+
+    /** The last alteration is undone, and an engine that is refused is recovered. */
+    record Recover() implements Step {
+        @Override
+        public void in(World world) throws SQLException {
+            world.publication().recover(world.engine());
+        }
+    }
+
     record Pass(Duration time) implements Step {
         @Override
         public void in(World world) {

@@ -12,6 +12,7 @@ import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.Died;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
 import io.tailrace.router.topology.SimulatedRouter.Setup;
+import io.tailrace.schema.Ownership;
 import io.tailrace.system.simulation.Step.Execute.End;
 import io.tailrace.system.simulation.Violation.Promise;
 import io.tailrace.testkit.MutableClock;
@@ -41,8 +42,9 @@ final class World implements AutoCloseable {
      * @param worker of executors, and of applications between two of their transactions
      * @param meanwhile of an application, while a worker is in its transaction
      * @param observer which sees what has committed
+     * @param owner of the tables
      */
-    record Sessions(Database worker, Database meanwhile, Database observer) {
+    record Sessions(Database worker, Database meanwhile, Database observer, Ownership owner) {
 
         void clear() throws SQLException {
             worker.rollback();
@@ -89,7 +91,8 @@ final class World implements AutoCloseable {
             TOPICS.retry(SimulatedRouter.SUBSCRIPTION));
     private final Sessions sessions;
     private final SimulatedRouter router;
-    private final Engine engine = new Engine();
+    private final Publication publication;
+    private final Engine engine;
     private final List<Executor> executors =
             List.of(new Executor(this, Channel.ofCommands()), new Executor(this, Channel.ofEvents()));
     private final Check check;
@@ -114,6 +117,8 @@ final class World implements AutoCloseable {
                 broker,
                 directory,
                 new Setup(history.laneRows(), MAX_MESSAGE_BYTES, history.atLeastOnce()));
+        this.publication = new Publication(sessions.observer(), sessions.owner());
+        this.engine = new Engine(publication::skips);
         this.routing = new Routing(router);
         this.check = new Check(history.atLeastOnce());
         this.application = new Application(this);
@@ -189,7 +194,10 @@ final class World implements AutoCloseable {
         }
     }
 
-    int publish(int rows, int lost) {
+    int publish(int rows, int lost) throws SQLException {
+        if (publication.refusesEngine()) {
+            return 0;
+        }
         List<Sent> batch = engine.publish(rows);
         batch.forEach(this::write);
         if (lost > 0) {
@@ -341,6 +349,10 @@ final class World implements AutoCloseable {
         return broker;
     }
 
+    Publication publication() {
+        return publication;
+    }
+
     Routing routing() {
         return routing;
     }
@@ -353,5 +365,6 @@ final class World implements AutoCloseable {
     public void close() throws SQLException {
         router.close();
         sessions.clear();
+        publication.undo();
     }
 }

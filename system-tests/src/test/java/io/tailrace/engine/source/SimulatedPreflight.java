@@ -1,0 +1,53 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.capture.CapturedColumns;
+import io.tailrace.engine.source.Preflight.Problem;
+import io.tailrace.engine.source.Preflight.Start;
+import io.tailrace.engine.source.SourceFacts.Owner;
+import io.tailrace.engine.source.SourceFacts.Slot;
+import io.tailrace.schema.Ownership;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The engine's real pre-flight on the real publication. Server, slot and topics are always healthy. */
+public final class SimulatedPreflight {
+
+    private static final TableNames TABLES = TableNames.DEFAULT;
+
+    private static final long LSN = 8;
+
+    private final Ownership owner;
+    private final Preflight preflight;
+    private Position position;
+
+    /** The first check ties the position to the publication. */
+    public SimulatedPreflight(Ownership owner) {
+        this.owner = owner;
+        this.preflight = new Preflight(owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES, CapturedColumns.of(TABLES));
+        this.position = Position.seed("system", 1, owner.slot(), LSN);
+    }
+
+    /** Why the engine is refused; empty if it continues. */
+    public List<Problem> check(Connection connection) throws SQLException {
+        SourceFacts facts = new SourceFacts("system", 1, List.of(), LSN, false, "logical", 60_000,
+                Optional.of(new Slot("logical", "pgoutput", "shop", LSN, Optional.empty(), "reserved", "")),
+                new PublicationReader(preflight).read(connection),
+                Optional.of(new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true)),
+                Optional.empty(), SourceFacts.TransactionStatus.COMMITTED);
+        connection.commit();
+        List<Problem> problems = new ArrayList<>(preflight.problems(facts));
+        Start start = preflight.start(facts, Optional.of(position), "events", "commands");
+        if (start instanceof Start.Refused refused) {
+            problems.addAll(refused.problems());
+        } else if (start instanceof Start.Resume resume && problems.isEmpty()) {
+            position = resume.from();
+        }
+        return problems;
+    }
+}
