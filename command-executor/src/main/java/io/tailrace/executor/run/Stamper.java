@@ -13,7 +13,6 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandRow;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.intake.DueRecord;
 import io.tailrace.executor.intake.Task;
 import io.tailrace.executor.intake.Work.Turn;
 import io.tailrace.executor.metric.ExecutorMetrics;

@@ -107,7 +107,8 @@ public final class Answers {
     public static boolean hasLeftItsPlace(DueRecord due, CommandRow row) {
         Place place = row.progress().place();
         boolean isFromLane = due.released() && due.row().turn() > 0;
-        return due.row().event() == null && (place == null || (isFromLane && !place.equals(due.row().place())));
+        return due.row().event() == null
+                && (place == null || (isFromLane && !place.equals(due.row().place())));
     }
 
     /** A released row was put off since. Done at the turn of the record, and not at that of the row: what comes of it later is news. */

@@ -114,8 +114,10 @@ class AnswersTest {
     @Test
     void aCommandThatTheRouterAsksForKeepsItsPlace() {
         Headers none = Headers.builder().build();
-        assertThat(Answers.hasLeftItsPlace(due(null, none, 0, new Place(0, 0)), row(null, null))).isFalse();
-        assertThat(Answers.hasLeftItsPlace(due(null, none, 1, new Place(1, 4)), row(null, null))).isTrue();
+        assertThat(Answers.hasLeftItsPlace(due(null, none, 0, new Place(0, 0)), row(null, null)))
+                .isFalse();
+        assertThat(Answers.hasLeftItsPlace(due(null, none, 1, new Place(1, 4)), row(null, null)))
+                .isTrue();
     }
 
     private static Answer dead(DueRecord due, CommandRow row) {

@@ -145,8 +145,9 @@ public final class CommandFlow {
             // If it is on none, nobody finds it any more: its secrets do not stay that long.
             case "cancel" ->
                 place.map(at -> cancelled(control, at))
-                        .orElseGet(() ->
-                                checkingStop(control, redaction.cancelNote(control).map(Deed::send).orElse(Deed.NONE)))
+                        .orElseGet(() -> checkingStop(
+                                control,
+                                redaction.cancelNote(control).map(Deed::send).orElse(Deed.NONE)))
                         .then(forget(control));
             case "reschedule", "run-now" -> retime(control, LaneEvent.Kind.RETIMED, control.notBefore());
             // Rows that are overdue by their table and that nobody seems to have.
@@ -166,7 +167,9 @@ public final class CommandFlow {
         return control.place()
                 .map(place -> Deed.settle(hear(control, kind, place, at)))
                 .orElseGet(() -> schedule(control, Carrier.of(control, at), at, true))
-.then(() -> around.past().finished().reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
+                .then(() -> around.past()
+                        .finished()
+                        .reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
     }
 
     /** A dead one is cancelled when its letter is discarded. */
@@ -187,13 +190,17 @@ public final class CommandFlow {
     }
 
     private Deed woken(Decoded control) {
-        return checkingStop(control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control)));
+        return checkingStop(
+                control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control)));
     }
 
     /** Also asks the table about the row at which the key is stopped, if it is: a failover may have lost that row's death. */
     private Deed checkingStop(Decoded control, Deed deed) {
         // A row without a place comes after all rows of its lane.
-        return subscription.whereItStops(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))).map(deed::and).orElse(deed);
+        return subscription
+                .whereItStops(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE)))
+                .map(deed::and)
+                .orElse(deed);
     }
 
     /**

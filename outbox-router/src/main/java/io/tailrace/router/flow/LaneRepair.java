@@ -55,6 +55,10 @@ final class LaneRepair {
     /** Without a budget nothing is dispatched here; the next tick does that. */
     private void apply(LaneKey lane, LaneEvent.Kind kind, LaneRow row) {
         LaneEvent event = LaneEvent.of(kind, row.place(), row.standing().turn(), row.record());
-        around.lanes().settle(around.lanes().hear(lane, event, around.clock().millis()), (key, next) -> Optional.empty(), Budget.NONE);
+        around.lanes()
+                .settle(
+                        around.lanes().hear(lane, event, around.clock().millis()),
+                        (key, next) -> Optional.empty(),
+                        Budget.NONE);
     }
 }

@@ -189,7 +189,9 @@ public final class SubscriptionFlow implements Attempts {
         return answer.kind() != Kind.REPLAY
                 && answer.kind() != Kind.DONE
                 && around.past().finished().isOver(subscription, answer.source(), answer.rowId(), answer.turn())
-                && placeOf(answer).map(at -> around.lanes().row(laneOf(answer), at)).isEmpty();
+                && placeOf(answer)
+                        .map(at -> around.lanes().row(laneOf(answer), at))
+                        .isEmpty();
     }
 
     private Deed ofARowOnItsPlace(Decoded answer, Place place) {
@@ -218,7 +220,10 @@ public final class SubscriptionFlow implements Attempts {
                 heard == Heard.STALE || isSaidAgain
                         ? deed
                         // What was said of it before may have been held up on its way, and its lane may be gone.
-                        : parked(letter(answer)).and(change).then(deed.after()).then(() -> over(answer, answer.turn() - 1));
+                        : parked(letter(answer))
+                                .and(change)
+                                .then(deed.after())
+                                .then(() -> over(answer, answer.turn() - 1));
             default -> deed;
         };
     }

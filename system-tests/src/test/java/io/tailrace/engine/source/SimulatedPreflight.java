@@ -1,7 +1,5 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.capture.CapturedColumns;
 import io.tailrace.engine.source.Preflight.Problem;
@@ -29,17 +27,26 @@ public final class SimulatedPreflight {
     /** The first check ties the position to the publication. */
     public SimulatedPreflight(Ownership owner) {
         this.owner = owner;
-        this.preflight = new Preflight(owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES, CapturedColumns.of(TABLES));
+        this.preflight = new Preflight(
+                owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES, CapturedColumns.of(TABLES));
         this.position = Position.seed("system", 1, owner.slot(), LSN);
     }
 
     /** Why the engine is refused; empty if it continues. */
     public List<Problem> check(Connection connection) throws SQLException {
-        SourceFacts facts = new SourceFacts("system", 1, List.of(), LSN, false, "logical", 60_000,
+        SourceFacts facts = new SourceFacts(
+                "system",
+                1,
+                List.of(),
+                LSN,
+                false,
+                "logical",
+                60_000,
                 Optional.of(new Slot("logical", "pgoutput", "shop", LSN, Optional.empty(), "reserved", "")),
                 new PublicationReader(preflight).read(connection),
                 Optional.of(new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true)),
-                Optional.empty(), SourceFacts.TransactionStatus.COMMITTED);
+                Optional.empty(),
+                SourceFacts.TransactionStatus.COMMITTED);
         connection.commit();
         List<Problem> problems = new ArrayList<>(preflight.problems(facts));
         Start start = preflight.start(facts, Optional.of(position), "events", "commands");

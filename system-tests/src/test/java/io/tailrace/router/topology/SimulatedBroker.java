@@ -53,18 +53,25 @@ public final class SimulatedBroker implements Destinations {
         forbidden.remove(topic);
     }
 
-    /** Ends all faults. */
+    /** The operator has mended the cause that the event's dead letter names. */
+    public void allow(String id) {
+        invalid.remove(id);
+    }
+
+    /** Ends the faults of topics. An invalid event stays invalid, so it must become a dead letter. */
     public void heal() {
         down.clear();
         forbidden.clear();
-        invalid.clear();
     }
 
     @Override
     public Destination of(String topic) {
         return refusals.of(topic)
                 .map(why -> Destination.down(Destination.State.FORBIDDEN, why))
-                .orElse(down.contains(topic) ? Destination.down(Destination.State.UNAVAILABLE, "simulated") : Destination.writable(1 << 20));
+                .orElse(
+                        down.contains(topic)
+                                ? Destination.down(Destination.State.UNAVAILABLE, "simulated")
+                                : Destination.writable(1 << 20));
     }
 
     @Override
@@ -84,7 +91,8 @@ public final class SimulatedBroker implements Destinations {
             if (forbidden.contains(sent.topic())) {
                 throw failed(sent, transaction, new TopicAuthorizationException("simulated"));
             }
-            if (sent.isDelivery() && invalid.contains(sent.headers().text(HeaderName.CE_ID).orElse(""))) {
+            if (sent.isDelivery()
+                    && invalid.contains(sent.headers().text(HeaderName.CE_ID).orElse(""))) {
                 throw failed(sent, transaction, new InvalidRecordException("simulated"));
             }
         }
@@ -94,7 +102,10 @@ public final class SimulatedBroker implements Destinations {
     private RuntimeException failed(Sent cause, List<Sent> transaction, RuntimeException error) {
         for (Sent sent : sender.alone() ? List.of(cause) : transaction) {
             if (sent.topic().equals(cause.topic())) {
-                sender.failed(new ProducerRecord<>(sent.topic(), 0, new byte[0], new byte[0], KafkaHeaders.to(sent.headers())), error);
+                sender.failed(
+                        new ProducerRecord<>(
+                                sent.topic(), 0, new byte[0], new byte[0], KafkaHeaders.to(sent.headers())),
+                        error);
             }
         }
         sender = refusals.sender();

@@ -87,7 +87,9 @@ public final class SimulatedRouter implements AutoCloseable {
 
         /** Whether this is an event on its destination topic. */
         public boolean isDelivery() {
-            return topic.startsWith(TOPICS.defaultDestination("")) && !topic.endsWith(".dlq") && !topic.endsWith(".retry");
+            return topic.startsWith(TOPICS.defaultDestination(""))
+                    && !topic.endsWith(".dlq")
+                    && !topic.endsWith(".retry");
         }
     }
 
@@ -102,7 +104,8 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private final MutableClock clock;
     private final SimulatedBroker broker;
-    private final LiveRoutes routes = new LiveRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
+    private final LiveRoutes routes =
+            new LiveRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
     private final Path directory;
     private final StoreContents stores;
     private Setup setup;
@@ -184,7 +187,8 @@ public final class SimulatedRouter implements AutoCloseable {
             restart(setup);
             configure();
             long age = clock.millis() - left.at();
-            long tombstones = number(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), DEFAULT_TOMBSTONE_MILLIS);
+            long tombstones =
+                    number(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), DEFAULT_TOMBSTONE_MILLIS);
             // Kafka Streams deletes an older directory and restores the stores from their changelogs.
             if (age <= LocalState.oldest(tombstones).toMillis()) {
                 stores.startOn(left, tombstones);
@@ -277,13 +281,7 @@ public final class SimulatedRouter implements AutoCloseable {
                 new LaneLimits(setup.laneRows(), 1 << 30, 1_000),
                 new Redaction(RedactConfig.NONE.secrets(), topics, setup.maxMessageBytes(), false, List.of()),
                 new LetterForm(setup.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
-        Assembly assembly = new Assembly(
-                topics,
-                List.of(SUBSCRIPTION),
-                decider,
-                rules,
-                METRICS,
-                clock);
+        Assembly assembly = new Assembly(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
         return new TopologyTestDriver(RouterTopology.of(assembly, stores), settings, Instant.ofEpochMilli(0));
     }
 

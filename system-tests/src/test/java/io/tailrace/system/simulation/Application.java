@@ -140,7 +140,11 @@ final class Application {
     /** Executors do this every few seconds. An event that was held just now is left to the next call, so some time passes first. */
     void wakeHeld() throws SQLException {
         world.pass(Duration.ofSeconds(3));
-        world.database().ask(world.now(), "SELECT tailrace.wake_held(1000), tailrace.wake_held(?, 1000)", SimulatedRouter.SUBSCRIPTION);
+        world.database()
+                .ask(
+                        world.now(),
+                        "SELECT tailrace.wake_held(1000), tailrace.wake_held(?, 1000)",
+                        SimulatedRouter.SUBSCRIPTION);
         world.logged();
     }
 

@@ -1,6 +1,5 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -108,7 +107,12 @@ final class Database {
     /** @param connection of this alone */
     Database(Connection connection) throws SQLException {
         this.connection = connection;
-        execute("SET search_path = sim, pg_catalog, public", "SET synchronous_commit = off", "SET lock_timeout = '60s'", "SET plan_cache_mode = force_generic_plan", "SET jit = off");
+        execute(
+                "SET search_path = sim, pg_catalog, public",
+                "SET synchronous_commit = off",
+                "SET lock_timeout = '60s'",
+                "SET plan_cache_mode = force_generic_plan",
+                "SET jit = off");
         connection.setAutoCommit(false);
     }
 
@@ -127,7 +131,8 @@ final class Database {
         Schema.partitionOutbox(connection, TableNames.DEFAULT, owner);
         try (Statement statement = connection.createStatement()) {
             // Without column lists, as every undone alteration leaves it.
-            statement.execute("ALTER PUBLICATION " + owner.publication() + " SET TABLE tailrace.outbox, tailrace.internal_command");
+            statement.execute("ALTER PUBLICATION " + owner.publication()
+                    + " SET TABLE tailrace.outbox, tailrace.internal_command");
             for (String sql : SIMULATED) {
                 statement.execute(sql);
             }
@@ -138,7 +143,8 @@ final class Database {
     Connection at(Instant now) throws SQLException {
         if (!now.equals(told)) {
             // One round trip; the setting is the session's, not the transaction's.
-            try (PreparedStatement statement = connection.prepareStatement("SELECT set_config('sim.now', ?, false); COMMIT")) {
+            try (PreparedStatement statement =
+                    connection.prepareStatement("SELECT set_config('sim.now', ?, false); COMMIT")) {
                 statement.setString(1, now.toString());
                 statement.execute();
             }

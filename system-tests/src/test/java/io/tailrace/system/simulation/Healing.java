@@ -1,9 +1,9 @@
 package io.tailrace.system.simulation;
 
 import io.tailrace.system.simulation.Violation.Promise;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

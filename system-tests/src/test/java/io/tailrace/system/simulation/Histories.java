@@ -78,7 +78,9 @@ final class Histories {
                 () -> random.nextBoolean() ? new Step.Leave() : new Step.ComeBack(any(TIMES.toArray(Duration[]::new))),
                 Step.Lower::new,
                 () -> random.nextBoolean() ? new Step.PauseEvents() : new Step.ResumeEvents(),
-                () -> random.nextInt(3) == 0 ? new Step.Forbid(topic()) : new Step.Refuse("r" + (rows + random.nextInt(2))),
+                () -> random.nextInt(3) == 0
+                        ? new Step.Forbid(topic())
+                        : new Step.Refuse("r" + (rows + random.nextInt(2))),
                 () -> new Step.Reroute(any(new String[] {"a", "b"}), any(new String[] {"a", "b", "d", ""})),
                 () -> new Execute(1 + random.nextInt(3), any(Execute.End.values())),
                 () -> new Step.Failover(1 + random.nextInt(6)),
@@ -86,7 +88,8 @@ final class Histories {
                 () -> random.nextBoolean() ? new Step.Down(topic()) : new Step.Up(topic())));
         // Rarer than the others: each alteration discards the server's cached plans.
         if (random.nextInt(3) == 0) {
-            faults.add(() -> random.nextBoolean() ? new Step.Alter(any(Publication.Alteration.values())) : new Step.Recover());
+            faults.add(() ->
+                    random.nextBoolean() ? new Step.Alter(any(Publication.Alteration.values())) : new Step.Recover());
         }
         if (atLeastOnce) {
             faults.add(() -> new Step.Tear(any(new String[] {"lane", "parked", "due"})));

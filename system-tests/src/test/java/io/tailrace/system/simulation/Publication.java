@@ -8,7 +8,6 @@ import io.tailrace.schema.Ownership;
 import io.tailrace.system.simulation.Violation.Promise;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +21,33 @@ final class Publication {
     /** A change, the statement that undoes it, and the rows that the server skips in between. */
     enum Alteration {
         WITHOUT_OUTBOX(ALTER + "DROP TABLE tailrace.outbox", ALTER + "ADD TABLE tailrace.outbox", true, false),
-        WITHOUT_COMMANDS(ALTER + "DROP TABLE tailrace.internal_command", ALTER + "ADD TABLE tailrace.internal_command", false, true),
-        FILTERED(ALTER + "SET TABLE tailrace.outbox WHERE (false), tailrace.internal_command", ALTER + "SET TABLE tailrace.outbox, tailrace.internal_command", true, false),
+        WITHOUT_COMMANDS(
+                ALTER + "DROP TABLE tailrace.internal_command",
+                ALTER + "ADD TABLE tailrace.internal_command",
+                false,
+                true),
+        FILTERED(
+                ALTER + "SET TABLE tailrace.outbox WHERE (false), tailrace.internal_command",
+                ALTER + "SET TABLE tailrace.outbox, tailrace.internal_command",
+                true,
+                false),
         WITHOUT_INSERT(ALTER + "SET (publish = '')", ALTER + "SET (publish = 'insert')", true, true),
-        BY_PARTITION(ALTER + "SET (publish_via_partition_root = false)", ALTER + "SET (publish_via_partition_root = true)", true, false),
-        DROPPED("DROP PUBLICATION <name>", "CREATE PUBLICATION <name> FOR TABLE tailrace.outbox, tailrace.internal_command" + " WITH (publish = 'insert', publish_via_partition_root = true)", true, true),
-        NEW_PARTITION("CREATE TABLE tailrace.outbox_2999 PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO ('3000-01-01')", "DROP TABLE tailrace.outbox_2999", false, false);
+        BY_PARTITION(
+                ALTER + "SET (publish_via_partition_root = false)",
+                ALTER + "SET (publish_via_partition_root = true)",
+                true,
+                false),
+        DROPPED(
+                "DROP PUBLICATION <name>",
+                "CREATE PUBLICATION <name> FOR TABLE tailrace.outbox, tailrace.internal_command"
+                        + " WITH (publish = 'insert', publish_via_partition_root = true)",
+                true,
+                true),
+        NEW_PARTITION(
+                "CREATE TABLE tailrace.outbox_2999 PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO ('3000-01-01')",
+                "DROP TABLE tailrace.outbox_2999",
+                false,
+                false);
 
         private final String change;
         private final String undo;
@@ -82,7 +102,8 @@ final class Publication {
     /** Whether the server skips a row that commits now. Control messages need no publication. */
     boolean skips(Sent record) {
         Kind kind = record.headers().kind().orElseThrow();
-        return current != null && (kind == Kind.EVENT ? current.skipsEvents : kind == Kind.COMMAND && current.skipsCommands);
+        return current != null
+                && (kind == Kind.EVENT ? current.skipsEvents : kind == Kind.COMMAND && current.skipsCommands);
     }
 
     /** The engine checks only when it next publishes, so it may never see an alteration that was undone. */

@@ -1,8 +1,8 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.system.simulation.Violation.Promise;
 import java.util.ArrayList;
@@ -48,7 +48,8 @@ final class Routing {
     /** An event follows the routes in force when it is delivered, however long it has waited. */
     void check(Row event, String deliveredTo) {
         if (!deliveredTo.equals(topic(targets.getOrDefault(event.topic, "")))) {
-            throw new Violation(Promise.ROUTED, "%s went to %s, the routes are %s".formatted(event, deliveredTo, targets));
+            throw new Violation(
+                    Promise.ROUTED, "%s went to %s, the routes are %s".formatted(event, deliveredTo, targets));
         }
     }
 

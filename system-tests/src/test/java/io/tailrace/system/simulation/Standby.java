@@ -40,7 +40,9 @@ final class Standby {
     void follow() throws SQLException {
         if (failovers > 0) {
             Map<Row, Known> rows = new HashMap<>();
-            world.application().rows().forEach(row -> rows.put(row, new Known(row.effects, row.failures, row.cancelled)));
+            world.application()
+                    .rows()
+                    .forEach(row -> rows.put(row, new Known(row.effects, row.failures, row.cancelled)));
             String table = String.valueOf(world.observer().read(COPY));
             commits.add(new Commit(
                     world.engine().written(),

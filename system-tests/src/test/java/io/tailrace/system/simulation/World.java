@@ -24,12 +24,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -272,6 +270,7 @@ final class World implements AutoCloseable {
     void replay(Row event) {
         Sent letter = check.takeLetter(event);
         if (letter != null) {
+            broker.allow(event.id.toString());
             event.moved = true;
             event.failures = 0;
             Headers headers = letter.headers().toBuilder()
