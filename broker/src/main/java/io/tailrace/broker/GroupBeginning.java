@@ -140,13 +140,14 @@ public final class GroupBeginning {
                 .allMatch(each -> isBeforeMarker(each.getValue(), earliest.getOrDefault(each.getKey(), 0L)))) {
             return Map.of();
         }
+        LOG.warn("Retention deleted unread offsets {}: transaction markers, unless this group lagged that far", stood);
         earliest.forEach(reader::seek);
         return earliest;
     }
 
     /**
-     * The last record of a transaction is followed by its marker, which has an offset too. So when every record is written in a
-     * transaction and retention has deleted exactly one offset that was not read, that was the marker.
+     * The last record of a transaction is followed by its marker, which has an offset too. One deleted offset is taken for that marker.
+     * This is certain in an empty partition. Otherwise a segment may have ended within a transaction.
      */
     private static boolean isBeforeMarker(long offset, long earliest) {
         return offset + 1 == earliest;
