@@ -1,5 +1,6 @@
 package io.tailrace.proof;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.proof.ProofSettings.Act;
@@ -11,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The control of the crash loop. A class of its own, so that it may run beside it. */
+/** The control of the crash loop. It tests the proof, not the product. */
+@Tag("long")
 class StockResumeTest {
 
     /** Kept when the control has shown nothing. */
