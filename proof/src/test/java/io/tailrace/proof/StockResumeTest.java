@@ -1,6 +1,5 @@
 package io.tailrace.proof;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.proof.ProofSettings.Act;
@@ -8,6 +7,7 @@ import io.tailrace.proof.load.WorkloadKind;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
