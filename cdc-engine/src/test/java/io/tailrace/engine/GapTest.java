@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.Health;
-import io.tailrace.contract.config.OutboxConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.publish.PositionTopic;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.recover.Order;
@@ -41,8 +39,13 @@ class GapTest {
                 EngineFixture.dropSlot(config.slot()),
                 DATED.formatted("a.first", "2001-01-01"),
                 "INSERT INTO tailrace.outbox (event_name, ordering_key, occurred_at, inserted_at) VALUES ('a.second', 'k', '2000-01-01', '2000-01-01')");
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(2);
-        assertThat(names(stack, 2)).containsExactly("a.first", "a.second");
+        // As a statement that began first, waited for a lock, and inserted last.
+        stack.execute(
+                DATED.formatted("a.third", "now"),
+                "UPDATE tailrace.outbox SET inserted_at = now() - interval '5 minutes' WHERE event_name = 'a.third'");
+
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(3);
+        assertThat(names(stack, 3)).containsExactly("a.first", "a.second", "a.third");
     }
 
     /** The position's record is new, and the last transaction that the engine read is five days old. */
@@ -78,7 +81,7 @@ class GapTest {
     @Test
     void messagesSurviveARefusalForThePublication(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        TailraceConfig config = EngineFixture.config(stack).with(new OutboxConfig(OutboxMode.MESSAGE));
+        TailraceConfig config = EngineFixture.config(stack);
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
             fixture.awaitState(Health.State.READY);
             // Leaves the same trace as a change that was undone between two checks.

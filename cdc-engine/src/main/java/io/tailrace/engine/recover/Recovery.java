@@ -3,7 +3,7 @@ package io.tailrace.engine.recover;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.engine.capture.ChangeMapper;
 import io.tailrace.engine.publish.PositionTopic;
 import io.tailrace.engine.publish.PositionTopic.Written;
 import io.tailrace.engine.publish.RawProducer;
@@ -169,13 +169,8 @@ public final class Recovery {
     }
 
     private Report fromTable(Order order, Standing standing, Lease lease, RawProducer producer) throws SQLException {
-        if (config.outbox().mode() == OutboxMode.MESSAGE
-                && standing.resumable().isPresent()
-                && !standing.refusals().isEmpty()) {
-            throw new StartRefused(
-                    "--from-table replaces the slot, which holds the only copy of unread events (outbox.mode: message)."
-                            + " Keep the slot: tailrace engine recover --accept-gap --note WHY. A publication skips no messages,"
-                            + " and the executor's upkeep sends skipped commands again");
+        if (standing.resumable().isPresent()) {
+            refuseUnreadMessages(standing);
         }
         try (Comparison comparison = Comparison.open(connections, preflight)) {
             RawMemory memory = remembered(comparison);
@@ -199,6 +194,22 @@ public final class Recovery {
             republisher.finish();
             outcome.published(republisher);
             return ended(outcome, producer);
+        }
+    }
+
+    /** Applications may call {@code emit} whatever {@code outbox.mode} says. */
+    private void refuseUnreadMessages(Standing standing) throws SQLException {
+        long unread =
+                NewSlot.unreadMessages(connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
+        if (unread > 0) {
+            String first = standing.refusals().isEmpty()
+                    ? ""
+                    : "tailrace engine recover --accept-gap --note WHY (it keeps the slot), then ";
+            throw new StartRefused(
+                    ("--from-table replaces the slot, which holds the only copy of up to %s events written by emit."
+                                    + "\n  To keep them, run %san engine until it has caught up. Pause the callers of emit and repeat --from-table."
+                                    + "\n  To give them up: SELECT pg_drop_replication_slot('%s')")
+                            .formatted(unread, first, config.slot()));
         }
     }
 

@@ -179,6 +179,10 @@ public final class Comparison implements AutoCloseable {
     public void lacking(Taker taker) throws SQLException {
         // Of rows that share an id the topic has had the first ones; which they were only the count can tell.
         String outbox = tables.qualified(tables.outbox());
+        // A statement may wait for a lock before it inserts. The default of occurred_at is taken after that wait.
+        String inOrder =
+                "CASE WHEN t.occurred_at BETWEEN %1$s AND %1$s + interval '1 hour' THEN t.occurred_at ELSE %1$s END"
+                        .formatted(inserted);
         read(
                 false,
                 """
@@ -193,7 +197,7 @@ public final class Comparison implements AutoCloseable {
                                 captured(false).selected("occurred_at", "t.xmin"),
                                 outbox,
                                 captured(false).selected("occurred_at", "t.row_xmin"),
-                                inserted),
+                                inOrder),
                 taker);
         read(
                 true,

@@ -1,6 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -58,6 +59,28 @@ public final class NewSlot implements AutoCloseable {
         } finally {
             if (!made) {
                 replication.close();
+            }
+        }
+    }
+
+    /** Counts the logical messages with a prefix that replacing a slot would drop. Decodes the slot's backlog without consuming it. */
+    public static long unreadMessages(SourceConnections connections, String slot, String publication, String prefix)
+            throws SQLException {
+        // A message of pgoutput: 'M', flags (1 byte), LSN (8 bytes), prefix, NUL.
+        String query = """
+                SELECT count(*)
+                  FROM pg_logical_slot_peek_binary_changes(?, NULL, NULL,
+                           'proto_version', '1', 'publication_names', quote_ident(?), 'messages', 'true')
+                 WHERE get_byte(data, 0) = ascii('M') AND position(? IN data) = 11
+                """;
+        try (Connection sql = connections.patient("tailrace-recover-" + slot);
+                PreparedStatement statement = sql.prepareStatement(query)) {
+            statement.setString(1, slot);
+            statement.setString(2, publication);
+            statement.setBytes(3, (prefix + '\0').getBytes(StandardCharsets.UTF_8));
+            try (ResultSet row = statement.executeQuery()) {
+                row.next();
+                return row.getLong(1);
             }
         }
     }
