@@ -92,6 +92,8 @@ public final class Answers {
         Headers.Builder headers = fresh(due, Kind.DONE)
                 .put(HeaderName.TURN, Math.max(row.progress().turn(), due.row().turn()))
                 .put(HeaderName.PLACE, due.row().place().text());
+        // The router then dispatches only the next row of the key.
+        due.headers().text(HeaderName.FORWARDED_BY).ifPresent(by -> headers.put(HeaderName.FORWARDED_BY, by));
         if (due.row().event() == null) {
             // By it the scrub knows the row's secrets.
             headers.put(HeaderName.CE_TYPE, row.name());

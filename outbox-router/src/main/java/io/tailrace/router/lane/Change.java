@@ -147,7 +147,7 @@ public final class Change {
     /** Removes rows from the front, as far as the budget goes. Returns whether the lane is gone. */
     boolean drop(Budget budget) {
         while (lane != null && budget.take()) {
-            Lanes.leave(this, head(), LaneEvent.Kind.SKIPPED);
+            Lanes.leave(this, head(), false);
         }
         write();
         return lane == null;

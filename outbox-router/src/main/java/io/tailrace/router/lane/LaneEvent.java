@@ -1,5 +1,6 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
@@ -15,6 +16,9 @@ import io.tailrace.router.decode.RawRecord;
  * @param record that carries the row from now on
  */
 public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int attempts, int waits, RawRecord record) {
+
+    /** A hundred years: the wait that tables report for a row that never becomes due by itself. */
+    public static final long FOR_EVER_MILLIS = 3_155_760_000_000L;
 
     /** What happened. */
     public enum Kind {
@@ -78,6 +82,17 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
                 case NOT_OLDER -> turn >= known;
             };
         }
+    }
+
+    /** Whether the row waits for an operator. {@code notBefore} may then be the time of the next check against its table. */
+    boolean waitsForEver() {
+        return notBefore == Lane.NEVER
+                || record.headers().number(HeaderName.WAIT).orElse(0) >= FOR_EVER_MILLIS;
+    }
+
+    /** Whether another executor than the partition's owner ran the row. The owner forwards one row of a key at a time. */
+    boolean wasForwarded() {
+        return record.headers().text(HeaderName.FORWARDED_BY).isPresent();
     }
 
     /** One that needs no more than the row. */

@@ -248,7 +248,7 @@ public final class Lanes {
         Move move = move(known, kind);
         switch (move) {
             case DROP, RELEASE, REPEAT -> {}
-            case LEAVE -> leave(change, present(change, known), kind);
+            case LEAVE -> leave(change, present(change, known), kind == Kind.DONE && !event.wasForwarded());
             case ENTER -> enter(change, known, entering(known, event, change.now()), isStillOpen(kind, known));
             case HALT -> enter(change, known, halted(event), false);
             case YIELD -> enter(change, known, yielding(change, present(change, known), event), false);
@@ -305,7 +305,7 @@ public final class Lanes {
         // An executor that holds a row, or could not run it, answers as for one that failed; but the row has used no
         // attempt.
         boolean hasFailed = event.kind() == Kind.FAILED
-                && notBefore != Lane.NEVER
+                && !event.waitsForEver()
                 && attempts > (known == null ? 0 : known.standing().attempts());
         Standing standing =
                 new Standing(RowState.WAITING, event.turn(), notBefore, attempts, event.waits(), null, now, hasFailed);
@@ -356,7 +356,7 @@ public final class Lanes {
                 .with(lane.window().returned(row.place(), stillOpen, wasInFlight)));
     }
 
-    static void leave(Change change, LaneRow row, Kind why) {
+    static void leave(Change change, LaneRow row, boolean opensWindow) {
         Lane lane = change.existing();
         change.remove(row.place());
         if (lane.rows() == 1) {
@@ -367,7 +367,7 @@ public final class Lanes {
         Lane rest = lane.plus(-1, -row.bytes());
         if (row.place().equals(lane.head())) {
             rest = rest.headedBy(follower(change, row.place(), rest.rows()));
-            window = why == Kind.DONE ? window.opened() : window;
+            window = opensWindow ? window.opened() : window;
         }
         change.become(rest.with(window));
     }

@@ -46,13 +46,15 @@ final class Refusals {
 
     private static final long LONGEST_PAUSE_MILLIS = 600_000;
 
-    /** A record of a destination. A replay is another attempt: somebody may have mended the topic for it. */
-    private record Row(String topic, String id, String replay) {
+    /** A record of a destination; rows may share an id. A replay is another attempt: an operator may have mended the topic for it. */
+    private record Row(String topic, String id, String seq, String key, String replay) {
 
         static Row of(String topic, Headers headers) {
             return new Row(
                     topic,
                     headers.text(HeaderName.CE_ID).orElse(""),
+                    headers.text(HeaderName.SEQ).orElse(""),
+                    headers.text(HeaderName.CE_PARTITIONKEY).orElse(""),
                     headers.text(HeaderName.REPLAY_ID).orElse(""));
         }
     }

@@ -40,6 +40,14 @@ class RefusalsTest {
         assertThat(refusals.of("orders")).isEmpty();
     }
 
+    @Test
+    void anotherRowWithTheSameIdIsStillSent() {
+        refuse(refusals.sender(), "orders", "a", new InvalidRecordException("no schema"));
+        Headers corrected = outgoing("orders", "a", null).headers().with(HeaderName.SEQ, "1:2");
+
+        assertThat(refusals.of(new Outgoing("orders", null, null, corrected))).isEmpty();
+    }
+
     /** A broker may answer for a whole batch with one error. */
     @Test
     void amongSeveralNoneIsBlamedBeforeEachWasSentAlone() {

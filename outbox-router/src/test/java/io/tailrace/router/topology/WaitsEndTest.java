@@ -5,6 +5,7 @@ import static io.tailrace.contract.header.HeaderName.ATTEMPT;
 import static io.tailrace.contract.header.HeaderName.BEHIND;
 import static io.tailrace.contract.header.HeaderName.CE_PARTITIONKEY;
 import static io.tailrace.contract.header.HeaderName.CONTROL;
+import static io.tailrace.contract.header.HeaderName.FORWARDED_BY;
 import static io.tailrace.contract.header.HeaderName.HALTS;
 import static io.tailrace.contract.header.HeaderName.KIND;
 import static io.tailrace.contract.header.HeaderName.NOT_BEFORE;
@@ -109,6 +110,33 @@ class WaitsEndTest {
                 List<Rig.Out> out = rig.read(REDELIVERY);
                 assertThat(out).extracting(each -> each.text(KIND)).containsExactly("redelivery", "bury");
             }
+        }
+    }
+
+    @Test
+    void aPausedRowThatFailedEarlierDoesNotOverflow() {
+        try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
+            rig.answer(Kind.FAILED, "held", "k", 1, "1:1", Map.of(WAIT, FOR_EVER, ATTEMPT, "1"));
+            for (int row = 2; row <= 6; row++) {
+                rig.answer(Kind.BEHIND, "row" + row, "k", 1, "1:" + row, Map.of(BEHIND, "held"));
+            }
+            assertThat(rig.read(REDELIVERY)).isEmpty();
+        }
+    }
+
+    /** An executor forwards only the first command of a key, and would send all others back. */
+    @Test
+    void forwardedCommandsAreDispatchedOneAtATime() {
+        try (Rig rig = new Rig(CONTEXT)) {
+            rig.answer(Kind.FAILED, "row1", "k", 1, "1:1", Map.of(WAIT, "0", ATTEMPT, "0"));
+            for (int row = 2; row <= 4; row++) {
+                rig.answer(Kind.BEHIND, "row" + row, "k", 1, "1:" + row, Map.of(BEHIND, "row1"));
+            }
+            for (int row = 1; row <= 4; row++) {
+                assertThat(rig.ids(REDELIVERY)).containsExactly("row" + row);
+                rig.answer(Kind.DONE, "row" + row, "k", 1, "1:" + row, Map.of(FORWARDED_BY, "other"));
+            }
+            isEmpty(rig);
         }
     }
 
