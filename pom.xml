@@ -44,8 +44,8 @@
     <test.heap>768m</test.heap>
     <!-- JVMs that share the test classes of a module: most of the time these wait, for a lease or for a server that was killed. -->
     <test.forks>1</test.forks>
-    <!-- Tags of tests that are left out; see the profile long. -->
-    <test.excluded>long</test.excluded>
+    <!-- Tags of tests that are left out; see the profiles ci and long. -->
+    <test.excluded>ci,long</test.excluded>
 
     <!-- The ground: these decide whether a row can be lost, and move only together with the crash loops -->
     <debezium.version>3.6.1.Final</debezium.version>
@@ -739,6 +739,14 @@
         <analyze.skip>true</analyze.skip>
         <enforcer.skip>true</enforcer.skip>
         <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
+
+    <!-- -Pci, as .ci/run builds: also the kill loops, and tests that start servers of their own -->
+    <profile>
+      <id>ci</id>
+      <properties>
+        <test.excluded>long</test.excluded>
       </properties>
     </profile>
 

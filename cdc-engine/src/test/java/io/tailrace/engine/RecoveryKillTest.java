@@ -37,6 +37,7 @@ class RecoveryKillTest {
     private boolean ended;
 
     @Test
+    @Tag("ci")
     void killedWhileItReadsAndWhileItPublishesItNeitherLosesNorDoubles(Stack stack) throws Exception {
         recovered(stack, 20_000, 7_000, "64m");
     }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Executors in JVMs of their own that are killed, or stopped and woken too late: each command has its effect once all the same. */
@@ -23,6 +24,7 @@ class KilledExecutorTest {
                     + " AND status = 'COMPLETED'";
 
     @Test
+    @Tag("ci")
     void executorsAreKilledAgainAndAgain(Stack stack) throws Exception {
         int commands = 400;
         try (Shop shop = Shop.open(stack)) {

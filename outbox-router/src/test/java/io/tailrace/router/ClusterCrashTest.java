@@ -25,6 +25,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -51,6 +52,7 @@ class ClusterCrashTest {
 
     @Test
     @Timeout(1_800)
+    @Tag("ci")
     void noRoutedEventIsMissingOrDoubledWhenBrokerAndRouterAreKilledTogether() {
         long seed = System.nanoTime();
         Random random = new Random(seed);

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ class CoordinatorLostTest {
     Path state;
 
     @Test
+    @Tag("ci")
     void whileTheCoordinatorsAreAwayNothingIsUsedAndAllGoesOnWhenTheyAreBack() throws Exception {
         List<History.Row> rows = new ArrayList<>();
         try (EmbeddedBroker ofRows = EmbeddedBroker.builder().start()) {

@@ -31,6 +31,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,7 @@ class OutboxRouterTest {
     }
 
     @Test
+    @Tag("ci")
     void killedMidStreamAgainAndAgainItLosesNothingDoublesNothingAndKeepsTheOrderOfEachKey(Stack stack) {
         String ns = stack.namespace();
         long seed = System.nanoTime();

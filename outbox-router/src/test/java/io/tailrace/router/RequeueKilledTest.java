@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -43,6 +44,7 @@ class RequeueKilledTest {
 
     @Test
     @Timeout(600)
+    @Tag("ci")
     void eachLetterGoesOnceAndItsCommandComesOnce(Stack stack) {
         String letters = stack.namespace() + ".commands.dlq";
         String released = stack.namespace() + ".commands.redelivery";

@@ -7,6 +7,7 @@ import io.tailrace.proof.load.WorkloadKind;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ class EngineProofTest {
     Path directory;
 
     @Test
+    @Tag("ci")
     void nothingIsLostOrDoubledWhoeverIsKilled() throws Exception {
         Verdict verdict = run(
                 directory,

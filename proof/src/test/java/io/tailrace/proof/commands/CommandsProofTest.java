@@ -20,6 +20,7 @@ class CommandsProofTest {
     Path directory;
 
     @Test
+    @Tag("ci")
     void everyCommandHasItsEffectOnceInOrderAndInTime() throws Exception {
         CommandsVerdict verdict = run(Integer.getInteger("tailrace.kills", 8), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();

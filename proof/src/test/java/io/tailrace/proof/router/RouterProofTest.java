@@ -20,6 +20,7 @@ class RouterProofTest {
     Path directory;
 
     @Test
+    @Tag("ci")
     void nothingIsLostDoubledOrOutOfOrder() throws Exception {
         RouterVerdict verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
