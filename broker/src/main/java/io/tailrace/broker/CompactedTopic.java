@@ -148,7 +148,7 @@ public final class CompactedTopic {
         settings.remove("group.id");
         // The consumer asks for more while it hands out what it has, and does not close before that is answered.
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-        return new KafkaConsumer<>(settings);
+        return Clients.consumer(settings);
     }
 
     private List<TopicPartition> partitions(KafkaConsumer<byte[], byte[]> consumer) {
@@ -165,7 +165,7 @@ public final class CompactedTopic {
         Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
         partitions.forEach(partition -> latest.put(partition, OffsetSpec.latest()));
         Map<TopicPartition, Long> ends = new HashMap<>();
-        try (Admin admin = Admin.create(ClientSettings.admin(kafka))) {
+        try (Admin admin = Clients.admin(kafka)) {
             ListOffsetsOptions uncommittedToo = new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED);
             Ask.await(admin.listOffsets(latest, uncommittedToo).all())
                     .forEach((partition, info) -> ends.put(partition, info.offset()));

@@ -380,7 +380,7 @@ public final class GroupBeginning {
         if (topics.isEmpty()) {
             return;
         }
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(ClientSettings.producer(kafka))) {
             List<Future<RecordMetadata>> sent = new ArrayList<>();
             for (String topic : topics) {
                 byte[] value = Bytes.utf8(state).array();

@@ -108,7 +108,7 @@ public final class RecordsByOffset implements AutoCloseable {
         if (consumer == null) {
             Map<String, Object> settings = ClientSettings.consumer(kafka);
             settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-            consumer = new KafkaConsumer<>(settings);
+            consumer = Clients.consumer(settings);
             opened = consumer;
         }
         return consumer;

@@ -49,7 +49,7 @@ public final class TopicGeneration {
             generation++;
             LOG.warn("Topic was deleted and created again: topic={} generation={}", topic, generation);
         }
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(ClientSettings.producer(kafka))) {
             Ask.await(producer.send(new ProducerRecord<>(
                     operationsTopic,
                     key.array(),

@@ -42,7 +42,7 @@ public final class TopicTail {
         if (partitions.isEmpty()) {
             return;
         }
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             long share = Math.max(1, most / partitions.size());
             Map<TopicPartition, Long> begins = consumer.beginningOffsets(partitions);
             Map<TopicPartition, Long> ends = new HashMap<>(consumer.endOffsets(partitions));
@@ -59,7 +59,7 @@ public final class TopicTail {
 
     /** Asked of an admin: a consumer waits a minute for a topic that is missing. */
     private static List<TopicPartition> partitions(KafkaConfig kafka, String topic) {
-        try (Admin admin = Admin.create(ClientSettings.admin(kafka))) {
+        try (Admin admin = Clients.admin(kafka)) {
             Map<String, TopicDescription> found =
                     Ask.await(admin.describeTopics(List.of(topic)).allTopicNames());
             return found.values().stream()

@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.contract.StartRefused;
@@ -203,7 +204,7 @@ final class EngineRun {
         Map<String, Object> settings = ClientSettings.admin(config.kafka());
         settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, ADMIN_REQUEST_MS);
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_MS);
-        try (Admin admin = Admin.create(settings)) {
+        try (Admin admin = Clients.admin(settings)) {
             TopicKeeper keeper = new TopicKeeper(admin, config.kafka().bootstrapServers(), make);
             new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)
                     .ensure(catalog.engine(), List.of(), List.of());

@@ -1,6 +1,7 @@
 package io.tailrace.cli;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.TailraceConfig;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -57,7 +58,7 @@ enum Server {
             Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
             settings.put("default.api.timeout.ms", Long.toString(PATIENCE.toMillis()));
             settings.put("request.timeout.ms", Long.toString(PATIENCE.toMillis()));
-            try (Admin admin = Admin.create(settings)) {
+            try (Admin admin = Clients.admin(settings)) {
                 try {
                     admin.describeCluster().nodes().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
                     return Optional.empty();

@@ -2,7 +2,7 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicGeneration;
@@ -254,7 +254,7 @@ public final class CommandExecutor implements Part {
     private void joinWhenTopicsAndOffsetsStand(KeyQueues rows, HandlerSets sets) {
         boolean told = false;
         while (stopping.getCount() > 0) {
-            try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+            try (Admin admin = Clients.admin(config.kafka())) {
                 new TopicKeeper(
                                 admin,
                                 config.kafka().bootstrapServers(),

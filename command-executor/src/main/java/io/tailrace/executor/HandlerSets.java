@@ -1,7 +1,7 @@
 package io.tailrace.executor;
 
 import io.tailrace.broker.Ask;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -115,7 +115,7 @@ final class HandlerSets implements Peers, AutoCloseable {
     /** Empty when Kafka does not answer. */
     private synchronized Optional<Map<String, List<TopicPartition>>> current() {
         if (System.nanoTime() - expiresNanos >= 0) {
-            try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+            try (Admin admin = Clients.admin(config.kafka())) {
                 cached = Optional.of(describe(admin));
                 count = Math.max(1, cached.get().size());
             } catch (KafkaException later) {

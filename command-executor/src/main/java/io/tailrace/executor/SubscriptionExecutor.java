@@ -3,7 +3,7 @@ package io.tailrace.executor;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.Ask;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -235,7 +235,7 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     /** Routed topics come when their first event does. */
     private void followTopics() {
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             Duration wait = Duration.ZERO;
             while (!stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
                 wait = look(admin) ? LOOK_EVERY : BEFORE_NEXT_TRY;

@@ -1,6 +1,6 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.contract.StartRefused;
@@ -199,7 +199,7 @@ final class ClaimChecks implements AutoCloseable {
     /** What takes the replay, and takes it back if it fails, must be as large as the configuration says. */
     private String topicsThatAreTooSmall(String x) {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             new TopicKeeper(admin, config.kafka().bootstrapServers(), false)
                     .ensure(List.of(), List.of(catalog.retry(x), catalog.deadLetters(x)));
             return "";

@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.Ask;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
@@ -119,7 +119,7 @@ public final class DeadLetterGuard implements Part {
     private void pass() {
         List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
         channels.addAll(config.subscriptionNames());
-        Admin admin = Admin.create(ClientSettings.admin(config.kafka()));
+        Admin admin = Clients.admin(config.kafka());
         try {
             Set<String> existing = Ask.await(admin.listTopics().names());
             for (String x : channels) {

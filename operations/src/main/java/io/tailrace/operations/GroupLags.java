@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.Ask;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -42,7 +42,7 @@ final class GroupLags {
 
     List<Lag> read() {
         List<Lag> lags = new ArrayList<>();
-        try (Admin admin = Admin.create(ClientSettings.admin(kafka))) {
+        try (Admin admin = Clients.admin(kafka)) {
             for (Map.Entry<String, String> group : groups.entrySet()) {
                 byTopic(admin, group.getValue())
                         .forEach((topic, records) -> lags.add(new Lag(group.getKey(), topic, records)));

@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
@@ -82,7 +83,7 @@ final class HaltedKeys {
         }
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             if (!consumer.listTopics().containsKey(changelog)) {
                 // Deleted, or of another cluster: nothing is known, and a key may stop all the same.
                 return new Halts(Map.of(), false);

@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -95,9 +96,9 @@ final class LetterTransactions {
 
     private Report tryOnce(
             String x, Order order, int batchRows, Supplier<List<DeadLetter>> live, Plan plan, List<Row> done) {
-        KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(settings(x));
+        KafkaProducer<byte[], byte[]> producer = Clients.producer(settings(x));
         try {
-            Admin admin = Admin.create(ClientSettings.admin(kafka));
+            Admin admin = Clients.admin(kafka);
             try {
                 Tenure tenure = new Tenure(admin, topics.namespace().replayTransactionalId(x));
                 return under(tenure, producer, order, batchRows, live, plan, done);

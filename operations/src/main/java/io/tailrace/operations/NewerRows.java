@@ -2,6 +2,7 @@ package io.tailrace.operations;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -71,7 +72,7 @@ final class NewerRows {
         }
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             int partitions = consumer.partitionsFor(raw).size();
             Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
             keyed.forEach(letter -> byPartition
@@ -142,7 +143,7 @@ final class NewerRows {
 
     private Map<TopicPartition, Long> passed() {
         Map<TopicPartition, Long> passed = new HashMap<>();
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             Map<TopicPartition, OffsetAndMetadata> offsets =
                     Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
             offsets.forEach((partition, offset) -> {

@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,6 +64,6 @@ final class OperationNotes implements AutoCloseable {
     private KafkaProducer<byte[], byte[]> open() {
         Map<String, Object> settings = ClientSettings.producer(Objects.requireNonNull(config.kafka()));
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
-        return new KafkaProducer<>(settings);
+        return Clients.producer(settings);
     }
 }

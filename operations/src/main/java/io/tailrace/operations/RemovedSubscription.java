@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.Ask;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.StartRefused;
@@ -79,7 +79,7 @@ public final class RemovedSubscription {
     public Found forget(Replay.Order order) {
         List<String> own;
         int partitions;
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             refuseIfRunning(admin);
             Set<String> existing = Ask.await(admin.listTopics().names());
             own = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))

@@ -2,7 +2,7 @@ package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.AddedPartitions;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.TopicCatalog;
@@ -138,8 +138,7 @@ public final class OutboxRouter implements Part {
         LiveRoutes routes = new LiveRoutes(compile(config.router()));
         live = routes;
         state.begin();
-        Admin admin =
-                open(Admin.create(ClientSettings.admin(config.kafka())), each -> each.close(Duration.ofSeconds(1)));
+        Admin admin = open(Clients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         try {
             startOn(admin, routes);
         } catch (KafkaException failed) {
@@ -296,8 +295,7 @@ public final class OutboxRouter implements Part {
         Membership membership = new Membership(admin, config);
         // A client of its own: a cluster that limits how many topics are made lets the connection of who makes them
         // wait.
-        Admin forMaking =
-                open(Admin.create(ClientSettings.admin(config.kafka())), each -> each.close(Duration.ofSeconds(1)));
+        Admin forMaking = open(Clients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         DestinationWatch destinations = open(
                 new DestinationWatch(admin, watched, keeper(forMaking), membership, gate, metrics),
                 DestinationWatch::close);

@@ -1,6 +1,7 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
@@ -59,7 +60,7 @@ public final class RawProducer implements AutoCloseable {
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
-        this.producer = new KafkaProducer<>(settings);
+        this.producer = Clients.producer(settings);
     }
 
     /** The largest record that is safe to send: one that the broker refuses would come again for ever. */

@@ -2,6 +2,7 @@ package io.tailrace.engine.recover;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -109,8 +110,8 @@ final class RawMemory {
     void read() throws SQLException {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.remove("group.id");
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings);
-                Admin admin = Admin.create(ClientSettings.admin(kafka))) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings);
+                Admin admin = Clients.admin(kafka)) {
             // One that is missing holds nothing.
             Map<String, List<PartitionInfo>> known = consumer.listTopics();
             List<TopicPartition> partitions = Stream.of(topics.rawEvents(), topics.rawCommands())

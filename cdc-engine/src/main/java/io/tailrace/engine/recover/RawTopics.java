@@ -1,7 +1,7 @@
 package io.tailrace.engine.recover;
 
 import io.tailrace.broker.AddedPartitions;
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
@@ -22,7 +22,7 @@ public final class RawTopics {
 
     /** Ids by name; what is missing has none. Makes nothing. */
     public Map<String, String> ids() {
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             return ids(keeper(admin));
         }
     }
@@ -33,7 +33,7 @@ public final class RawTopics {
      * @throws io.tailrace.contract.StartRefused naming what differs
      */
     Map<String, String> ensured() {
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             TopicKeeper keeper = keeper(admin);
             TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
             new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)

@@ -1,6 +1,7 @@
 package io.tailrace.executor.intake;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -168,7 +169,7 @@ public final class Intake implements AutoCloseable {
     private void run() {
         while (!isStopping() && !failed) {
             try {
-                KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings());
+                KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings());
                 try {
                     Rebalance rebalance = new Rebalance(consumer);
                     List<String> topics = List.of();

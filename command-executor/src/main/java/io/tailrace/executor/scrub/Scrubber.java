@@ -1,6 +1,7 @@
 package io.tailrace.executor.scrub;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -149,7 +150,7 @@ public final class Scrubber implements AutoCloseable {
         if (isBegun) {
             return;
         }
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             List<TopicPartition> incomplete = new GroupBeginning(
                             admin, config.kafka(), config.topicNames().operations(), group())
                     .ensure(config.topicNames().doneNotes());
@@ -165,7 +166,7 @@ public final class Scrubber implements AutoCloseable {
     }
 
     private void listen() throws SQLException {
-        KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings());
+        KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings());
         try {
             consumer.subscribe(config.topicNames().doneNotes());
             List<Note> held = List.of();

@@ -1,6 +1,7 @@
 package io.tailrace.executor.settle;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -53,7 +54,7 @@ public final class AnswerWriter implements AutoCloseable {
         // ever.
         settings.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        this.producer = new KafkaProducer<>(settings);
+        this.producer = Clients.producer(settings);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.CommitNote;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
@@ -56,7 +57,7 @@ final class ListedRows {
         Map<TopicPartition, Deque<Long>> open = new HashMap<>();
         listed.forEach((partition, offsets) -> open.put(partition, new ArrayDeque<>(offsets)));
         Found found = new Found();
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             consumer.assign(open.keySet());
             open.forEach((partition, offsets) -> consumer.seek(partition, offsets.getFirst()));
             long deadline = System.nanoTime() + patience.toNanos();

@@ -1,6 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.contract.config.TailraceConfig;
@@ -72,7 +73,7 @@ final class LostDeliveries implements Overdue {
         Seen[] sent = {Seen.NONE};
         try (RecordsByOffset raw =
                         new RecordsByOffset(config.kafka(), config.topicNames().rawEvents());
-                KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(settings())) {
+                KafkaProducer<byte[], byte[]> producer = Clients.producer(settings())) {
             rows.each(connection, overdue, but, waiting, some -> {
                 sendAll(connection, some, raw, producer);
                 long dead = some.stream().filter(Row::isDead).count();

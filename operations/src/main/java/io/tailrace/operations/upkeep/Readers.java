@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.CommitNote;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -82,7 +83,7 @@ final class Readers {
      */
     Passed passed(long instantMs) {
         Passed all = new Passed(Optional.empty(), InHand.NONE);
-        try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
+        try (Admin admin = Clients.admin(config.kafka())) {
             for (Reader reader : readers) {
                 Passed one = passed(admin, reader, instantMs);
                 if (one.behind().isPresent()) {
@@ -171,7 +172,7 @@ final class Readers {
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
         // Retention deletes markers too. What it has deleted is no record that somebody has yet to pass.
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             consumer.assign(gaps.keySet());
             gaps.forEach(consumer::seek);
             long deadline = System.nanoTime() + PATIENCE.toNanos();

@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
@@ -41,7 +42,7 @@ public final class DeadLetterCensus implements AutoCloseable {
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
         settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
         settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
-        this.consumer = new KafkaConsumer<>(settings);
+        this.consumer = Clients.consumer(settings);
         this.letters = Map.copyOf(letters);
         this.lookout = new Lookout("dead letters", LOOK_EVERY, this::look, () -> {});
     }

@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.Clients;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -9,16 +10,14 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * The consumer of a stream thread. Kafka Streams keeps polling while a topology is paused, and buffers a number of records of each
  * partition, whatever their size: so while the intake is shut this one hands out none, and only keeps its place in the group. For one
  * thread.
  */
-final class GatedConsumer extends KafkaConsumer<byte[], byte[]> {
+final class GatedConsumer extends Clients.ByteConsumer {
 
     private final BooleanSupplier isShut;
     private final Runnable beforeJoining;
@@ -37,7 +36,7 @@ final class GatedConsumer extends KafkaConsumer<byte[], byte[]> {
      */
     GatedConsumer(
             Map<String, Object> settings, BooleanSupplier isShut, Runnable beforeJoining, FirstOffsets firstOffsets) {
-        super(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        super(settings);
         this.isShut = isShut;
         this.beforeJoining = beforeJoining;
         this.firstOffsets = firstOffsets;

@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -66,7 +67,7 @@ public final class PendingWatch implements AutoCloseable {
         this.group = group;
         this.topics = Set.copyOf(topics);
         this.pending = pending;
-        this.consumer = new KafkaConsumer<>(settings);
+        this.consumer = Clients.consumer(settings);
         this.lookout = new Lookout("raw topics", every, this::look, pending::sawNothing);
     }
 

@@ -1,19 +1,16 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.Clients;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.streams.KafkaClientSupplier;
 
 /**
@@ -29,7 +26,7 @@ record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstO
 
     @Override
     public Admin getAdmin(Map<String, Object> settings) {
-        return Admin.create(settings);
+        return Clients.admin(settings);
     }
 
     @Override
@@ -51,7 +48,7 @@ record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstO
 
     @Override
     public Consumer<byte[], byte[]> getRestoreConsumer(Map<String, Object> settings) {
-        return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        return Clients.consumer(settings);
     }
 
     @Override
@@ -60,12 +57,12 @@ record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstO
     }
 
     /** Tells of what is refused, before the stream thread hears of it and dies. */
-    private static final class HeardProducer extends KafkaProducer<byte[], byte[]> {
+    private static final class HeardProducer extends Clients.ByteProducer {
 
         private final Refusals.Sender sender;
 
         HeardProducer(Map<String, Object> settings, Refusals.Sender sender) {
-            super(settings, new ByteArraySerializer(), new ByteArraySerializer());
+            super(settings);
             this.sender = sender;
         }
 

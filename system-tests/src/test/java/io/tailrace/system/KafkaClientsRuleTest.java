@@ -1,0 +1,54 @@
+package io.tailrace.system;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Kafka clients are made in one place, so that none misses a setting that a guarantee rests on. */
+class KafkaClientsRuleTest {
+
+    private static final JavaClasses PRODUCT = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(
+                    place -> !place.toString().matches(".*io/tailrace/(testkit|embedded|proof|benchmarks)/.*"))
+            .importPackages("io.tailrace");
+
+    @Test
+    void onlyClientsMakesProducersConsumersAndAdmins() {
+        onlyIn(
+                "io.tailrace.broker.Clients",
+                Set.of(
+                        "KafkaProducer",
+                        "KafkaConsumer",
+                        "KafkaShareConsumer",
+                        "Admin",
+                        "AdminClient",
+                        "KafkaAdminClient"));
+    }
+
+    @Test
+    void onlyTheRunningTopologyMakesKafkaStreams() {
+        onlyIn("io.tailrace.router.topology.RunningTopology", Set.of("KafkaStreams"));
+    }
+
+    private static void onlyIn(String maker, Set<String> types) {
+        noClasses()
+                .that()
+                .haveNameNotMatching(maker + "(\\$.*)?")
+                .should()
+                .accessTargetWhere(describe(
+                        "it makes one of " + types,
+                        (JavaAccess<?> access) ->
+                                access.getTargetOwner().getPackageName().startsWith("org.apache.kafka")
+                                        && types.contains(
+                                                access.getTargetOwner().getSimpleName())
+                                        && Set.of("<init>", "create").contains(access.getName())))
+                .check(PRODUCT);
+    }
+}
