@@ -19,6 +19,7 @@
     <module>contract</module>
     <module>outbox-client</module>
     <module>broker</module>
+    <module>postgres</module>
     <module>cdc-engine</module>
     <module>outbox-router</module>
     <module>command-executor</module>
@@ -107,6 +108,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>broker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>postgres</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -28,6 +28,10 @@
       <artifactId>broker</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>postgres</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>

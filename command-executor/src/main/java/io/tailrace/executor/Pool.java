@@ -8,6 +8,8 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.claim.AttemptUse;
 import io.tailrace.executor.run.Connections;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,9 +37,10 @@ final class Pool {
         SourceConfig source = config.source();
         HikariConfig pool = new HikariConfig();
         pool.setPoolName("tailrace-executor-" + source.name());
-        pool.setJdbcUrl(source.jdbcUrl());
-        pool.setUsername(source.user());
-        pool.setPassword(source.password().reveal());
+        // A server that vanished says nothing: by then its side of the transaction has ended by its own limit.
+        pool.setDataSource(Sessions.of(source, Purpose.WORKER)
+                .socketTimeout(transactionLimit.plus(TO_CONNECT))
+                .dataSource());
         pool.setMaximumPoolSize(config.executor().workers() + 4);
         pool.setMinimumIdle(1);
         pool.setAutoCommit(false);
@@ -46,15 +49,6 @@ final class Pool {
         pool.setValidationTimeout(FOR_A_CONNECTION.toMillis() / 2);
         pool.setInitializationFailTimeout(-1);
         pool.setExceptionOverride(new BrokenConnections());
-        pool.addDataSourceProperty("ApplicationName", "tailrace-executor");
-        pool.addDataSourceProperty("tcpKeepAlive", "true");
-        pool.addDataSourceProperty("connectTimeout", Long.toString(TO_CONNECT.toSeconds()));
-        pool.addDataSourceProperty("cancelSignalTimeout", Long.toString(TO_CONNECT.toSeconds()));
-        // DETAIL quotes the row: a payload, and of a secret so little that nobody would know it again.
-        pool.addDataSourceProperty("logServerErrorDetail", "false");
-        // A server that vanished says nothing: by then its side of the transaction has ended by its own limit.
-        pool.addDataSourceProperty(
-                "socketTimeout", Long.toString(transactionLimit.plus(TO_CONNECT).toSeconds()));
         return new HikariDataSource(pool);
     }
 

@@ -5,7 +5,10 @@ import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.Source;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
 import java.util.Properties;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Debezium's options, each that differs from its default with the reason. */
@@ -16,6 +19,9 @@ public final class DebeziumSettings {
 
     /** Debezium puts the name into a JDBC URL as it is, and the driver reads these there as something else. */
     private static final Pattern NOT_IN_A_URL = Pattern.compile("[%+?/&]");
+
+    /** Driver properties for which Debezium has options of its own. */
+    private static final Set<String> OWN_OPTIONS = Set.of("user", "password", "sslmode", "tcpKeepAlive");
 
     private DebeziumSettings() {}
 
@@ -58,13 +64,11 @@ public final class DebeziumSettings {
         }
         settings.setProperty("database.hostname", source.host());
         settings.setProperty("database.port", Integer.toString(source.port()));
-        settings.setProperty("database.user", source.user());
-        // An empty one would keep the driver from looking into the password file.
-        if (!source.password().reveal().isEmpty()) {
-            settings.setProperty("database.password", source.password().reveal());
-        }
         settings.setProperty("database.dbname", source.database());
-        settings.setProperty("database.sslmode", source.sslMode());
+        Sessions.of(source, Purpose.ENGINE)
+                .loginProperties()
+                .forEach((name, value) ->
+                        settings.setProperty((OWN_OPTIONS.contains(name) ? "database." : "driver.") + name, value));
     }
 
     private static void slot(Properties settings, String slot, String publication, TableNames tables) {

@@ -2,6 +2,7 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ValueType.Unreadable;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -25,6 +26,25 @@ final class Placeholders {
 
     static boolean in(String text) {
         return text.contains("${");
+    }
+
+    static boolean namesFile(String text) {
+        return text.contains("${" + FILE);
+    }
+
+    /** A value that was filled in from a text, and follows the files that the text names. */
+    Secret secret(String text, String filled) {
+        if (!namesFile(text)) {
+            return Secret.of(filled);
+        }
+        return new Secret(filled, () -> {
+            try {
+                // A file is empty while it is rewritten, and a pipe after it was read.
+                return Optional.of(fill(text)).filter(value -> !value.isEmpty());
+            } catch (Unreadable beingReplaced) {
+                return Optional.empty();
+            }
+        });
     }
 
     String fill(String text) throws Unreadable {

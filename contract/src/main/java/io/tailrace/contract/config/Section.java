@@ -70,6 +70,16 @@ final class Section {
         }
     }
 
+    /** The text that was read under a name, as a secret that follows its files. */
+    Secret secret(String name, String text) {
+        return report.placeholders.secret(String.valueOf(node.get(name)), text);
+    }
+
+    /** Whether the value under a name comes from a file. */
+    boolean namesFile(String name) {
+        return Placeholders.namesFile(String.valueOf(node.get(name)));
+    }
+
     private String textOf(Key<?> key, String name) throws Unreadable {
         Object found = node.get(name);
         if (found instanceof Map || found instanceof List) {

@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.name.TableNames;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
@@ -16,6 +17,8 @@ import java.util.regex.Pattern;
  * @param password of that user, may be empty
  * @param sslMode disable, allow, prefer, require, verify-ca or verify-full
  * @param tables where the tables stand
+ * @param properties further properties of the JDBC driver: the TLS keys that are set, {@code source.properties}, and {@code user} if it
+ *     comes from a file
  */
 public record SourceConfig(
         String name,
@@ -25,7 +28,8 @@ public record SourceConfig(
         String user,
         Secret password,
         String sslMode,
-        TableNames tables) {
+        TableNames tables,
+        Map<String, Secret> properties) {
 
     /** As long as the name of a database. */
     static final int MAX_NAME_LENGTH = 63;
@@ -40,12 +44,26 @@ public record SourceConfig(
         Objects.requireNonNull(password, "password");
         Objects.requireNonNull(sslMode, "sslMode");
         Objects.requireNonNull(tables, "tables");
+        properties = Map.copyOf(properties);
         Keys.SOURCE.port.require(port);
         // A database may be called anything.
         if (!name.equals(database) && !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name '%s' must be 1 to %d characters of A-Z, a-z, 0-9, '_', '-' and '.'"
                     .formatted(name, MAX_NAME_LENGTH));
         }
+    }
+
+    /** A source without further driver properties. */
+    public SourceConfig(
+            String name,
+            String host,
+            int port,
+            String database,
+            String user,
+            Secret password,
+            String sslMode,
+            TableNames tables) {
+        this(name, host, port, database, user, password, sslMode, tables, Map.of());
     }
 
     /** A source that is called as its database. */

@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.name.TableNames;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The keys of a source, wherever one stands. */
@@ -16,6 +17,8 @@ final class SourceKeys {
     final Key<String> user;
     final Key<String> password;
     final Key<String> sslMode;
+    final List<Key<String>> tls;
+    final Key<String> properties;
     final Key<String> schema;
     final Key<String> outbox;
     final Key<String> internalCommand;
@@ -53,6 +56,12 @@ final class SourceKeys {
                         ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
                         "How the connection to PostgreSQL is encrypted, as libpq means it.")
                 .byDefault("prefer");
+        tls = tls(section);
+        properties = optional(
+                        section + ".properties.*",
+                        "Further properties of the PostgreSQL JDBC driver: Kerberos, authentication plug-ins, `prepareThreshold`."
+                                + " Those that Tailrace relies on are refused by name. Never printed.")
+                .asSecret();
         schema = Key.of(section + ".tables.schema", ValueType.TEXT, "Schema of all tables and functions.")
                 .byDefault(TableNames.DEFAULT.schema());
         outbox = Key.of(section + ".tables.outbox", ValueType.TEXT, "Table of the events.")
@@ -63,6 +72,26 @@ final class SourceKeys {
 
     /** In the order of the reference page. */
     List<Key<?>> all() {
-        return List.of(name, host, port, database, user, password, sslMode, schema, outbox, internalCommand);
+        List<Key<?>> all = new ArrayList<>(List.of(name, host, port, database, user, password, sslMode));
+        all.addAll(tls);
+        all.addAll(List.of(properties, schema, outbox, internalCommand));
+        return all;
+    }
+
+    private static List<Key<String>> tls(String section) {
+        return List.of(
+                optional(
+                        section + ".sslrootcert",
+                        "PEM file with the authorities for `verify-ca` and `verify-full`, or `system` for those of the JVM."),
+                optional(section + ".sslcert", "PEM file with the client certificate."),
+                optional(
+                        section + ".sslkey",
+                        "File with the client's private key: PKCS#8 as PEM or DER, or a PKCS#12 store."),
+                optional(section + ".sslpassword", "Password of an encrypted `sslkey`.")
+                        .asSecret());
+    }
+
+    private static Key<String> optional(String path, String description) {
+        return Key.of(path, ValueType.TEXT, description).byDefault("");
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.contract.config;
 import io.tailrace.contract.config.Section.Value;
 import io.tailrace.contract.name.TableNames;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,11 @@ final class SourceReader {
         Value<String> user = section.value(keys.user);
         Value<String> password = section.value(keys.password);
         Value<String> sslMode = section.value(keys.sslMode);
+        Map<String, Secret> properties = properties(section, keys);
+        if (user.orNull() != null && section.namesFile("user")) {
+            // Secret stores may rotate the user together with the password.
+            properties.put("user", section.secret("user", user.get()));
+        }
         Section below = section.section("tables");
         Value<String> schema = below.value(keys.schema);
         Value<String> outbox = below.value(keys.outbox);
@@ -70,8 +76,29 @@ final class SourceReader {
                 port.get(),
                 database.get(),
                 user.get(),
-                Secret.of(password.get()),
+                section.secret("password", password.get()),
                 sslMode.get(),
-                tables.get()));
+                tables.get(),
+                properties));
+    }
+
+    private static Map<String, Secret> properties(Section source, SourceKeys keys) {
+        Map<String, Secret> properties = new HashMap<>();
+        Section further = source.section("properties");
+        Map<String, String> texts = further.texts();
+        texts.forEach((name, text) -> {
+            DriverProperties.problem(name, texts.keySet()).ifPresent(problem -> further.report(name, problem));
+            properties.put(name, further.secret(name, text));
+        });
+        for (Key<String> key : keys.tls) {
+            String name = key.path().substring(key.path().lastIndexOf('.') + 1);
+            String text = source.value(key).orNull();
+            if (text != null && text.contains("-----BEGIN")) {
+                source.report(name, "must be the path of a file, not its content");
+            } else if (text != null && !text.isEmpty()) {
+                properties.put(name, source.secret(name, text));
+            }
+        }
+        return properties;
     }
 }

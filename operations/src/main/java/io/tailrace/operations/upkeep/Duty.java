@@ -1,15 +1,15 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +23,6 @@ final class Duty implements AutoCloseable {
     private static final Duration MARGIN = Duration.ofMinutes(5);
 
     private static final String STATEMENT_TIMEOUT = "30s";
-
-    private static final int SOCKET_TIMEOUT_SECONDS = 45;
 
     private static final String LOCK = "SELECT pg_try_advisory_lock(hashtextextended(?, 0))";
 
@@ -44,7 +42,7 @@ final class Duty implements AutoCloseable {
             return Optional.ofNullable(held);
         }
         close();
-        Connection connection = open();
+        Connection connection = Sessions.of(source, Purpose.UPKEEP).open();
         try {
             if (lock(connection)) {
                 held = connection;
@@ -98,20 +96,5 @@ final class Duty implements AutoCloseable {
                 return row.next() && row.getBoolean(1);
             }
         }
-    }
-
-    private Connection open() throws SQLException {
-        Properties properties = new Properties();
-        properties.setProperty("user", source.user());
-        if (!source.password().reveal().isEmpty()) {
-            properties.setProperty("password", source.password().reveal());
-        }
-        properties.setProperty("connectTimeout", "10");
-        properties.setProperty("socketTimeout", Integer.toString(SOCKET_TIMEOUT_SECONDS));
-        properties.setProperty("tcpKeepAlive", "true");
-        properties.setProperty("ApplicationName", "tailrace upkeep");
-        // The detail of an error quotes the row, and with it what may be secret.
-        properties.setProperty("logServerErrorDetail", "false");
-        return DriverManager.getConnection(source.jdbcUrl(), properties);
     }
 }

@@ -1,0 +1,74 @@
+package io.tailrace.contract.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Which properties of the PostgreSQL JDBC driver {@code source.properties} accepts. */
+public final class DriverProperties {
+
+    /** A class named here may read further properties, which the driver does not know. */
+    private static final Set<String> PLUG_INS =
+            names("authenticationPluginClassName sslfactory sslhostnameverifier sslpasswordcallback");
+
+    private static final Set<String> PASSED = names("""
+            assumeMinServerVersion cancelSignalTimeout channelBinding classLoaderStrategy connectExecutor connectExecutorArg
+            connectTimeout currentSchema databaseMetadataCacheFields databaseMetadataCacheFieldsMiB escapeSyntaxCallMode
+            flushCacheOnDdl groupStartupParameters gssEncMode gsslib gssResponseTimeout gssUseDefaultCreds hostRecheckSeconds
+            jaasApplicationName jaasLogin kerberosServerName localSocketAddress loggerFile loggerLevel loginTimeout
+            logUnclosedConnections maxSendBufferSize options pemKeyAlgorithm preparedStatementCacheQueries
+            preparedStatementCacheSizeMiB prepareThreshold protocolVersion quoteReturningIdentifiers receiveBufferSize requireAuth
+            scramMaxIterations sendBufferSize sslfactoryarg sslNegotiation sslResponseTimeout sspiServiceClass tcpNoDelay useSpnego
+            xmlFactoryFactory""");
+
+    /** By the reason for which they are refused. */
+    private static final Map<String, Set<String>> REFUSED = Map.of(
+            "use the key of the same name, one level up",
+                    names("user password sslmode sslrootcert sslcert sslkey sslpassword"),
+            "use the key sslmode", names("ssl"),
+            "the keys host, port and database choose the server",
+                    names("PGHOST PGPORT PGDBNAME service loadBalanceHosts targetServerType"),
+            "Tailrace finds its sessions by their names", names("ApplicationName"),
+            "the detail of an error would show payloads in the log", names("logServerErrorDetail"),
+            "Tailrace sets it to detect and end connections that hang",
+                    names("socketFactory socketFactoryArg socketTimeout queryTimeout tcpKeepAlive"),
+            "it changes the transactions that exactly-once handling relies on",
+                    names("autosave cleanupSavepoints preferQueryMode readOnly readOnlyMode replication"),
+            "it changes how Tailrace's statements and results are transferred", names("""
+                    adaptiveFetch adaptiveFetchMaximum adaptiveFetchMinimum allowEncodingChanges binaryTransfer binaryTransferDisable
+                    binaryTransferEnable convertBooleanToNumeric defaultRowFetchSize disableColumnSanitiser hideUnprivilegedObjects
+                    maxResultBuffer reWriteBatchedInserts reWriteBatchedInsertsSize stringtype unknownLength"""));
+
+    private DriverProperties() {}
+
+    /** All names that are either passed or refused. */
+    public static List<String> classified() {
+        return Stream.concat(Stream.of(PLUG_INS, PASSED), REFUSED.values().stream())
+                .flatMap(Set::stream)
+                .toList();
+    }
+
+    /** Why a property is refused, given the names of all that are configured. */
+    static Optional<String> problem(String name, Set<String> configured) {
+        for (Map.Entry<String, Set<String>> refused : REFUSED.entrySet()) {
+            if (refused.getValue().stream().anyMatch(name::equalsIgnoreCase)) {
+                return Optional.of("cannot be set here: " + refused.getKey());
+            }
+        }
+        if (PASSED.contains(name) || configured.stream().anyMatch(PLUG_INS::contains)) {
+            return Optional.empty();
+        }
+        return Optional.of("is not a property of the PostgreSQL JDBC driver"
+                + classified().stream()
+                        .filter(name.replaceAll("[-_]", "")::equalsIgnoreCase)
+                        .findFirst()
+                        .map(meant -> "; did you mean " + meant + "?")
+                        .orElse(""));
+    }
+
+    private static Set<String> names(String text) {
+        return Set.of(text.split("\\s+"));
+    }
+}
