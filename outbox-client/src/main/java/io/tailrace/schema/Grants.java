@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Roles that are to use the tables. All of them get INSERT and EXECUTE and nothing else.
+ * Roles that are to use the tables. All of them get INSERT, EXECUTE and the insert views, and can read no row.
  *
  * @param applications insert rows and handle events: they may also write in the inbox, of any subscription
  * @param writers only insert rows; they lose the inbox if they had it
@@ -30,6 +30,8 @@ public record Grants(List<String> applications, List<String> writers) {
 
     private static String sql(Template template, Scope scope, String ofTheInbox) {
         return template.fillResource(ofTheInbox)
-                + (scope == Scope.ALL ? template.fillResource("grants_tables.sql") : "");
+                + (scope == Scope.ALL
+                        ? template.fillResource("grants_tables.sql") + template.fillResource("insert_views.sql")
+                        : "");
     }
 }

@@ -89,6 +89,7 @@ final class Migrator {
                 ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)),
                 "the tables are not as this release expects them");
         if (scope == Scope.ALL) {
+            replicaIdentity();
             publication();
             slotAndSource();
         }
@@ -179,6 +180,16 @@ final class Migrator {
             });
             done.add("applied " + migration.label());
         }
+    }
+
+    /** For partitions that were added since the last run. */
+    private void replicaIdentity() throws SQLException {
+        busy.change(
+                "setting the replica identity",
+                () -> done.addAll(Jdbc.list(
+                        connection,
+                        template.fill("SELECT ${schema}.set_replica_identity()"),
+                        row -> "set REPLICA IDENTITY FULL on " + row.getString(1))));
     }
 
     private void publication() throws SQLException {

@@ -110,19 +110,20 @@ public final class Schema {
     }
 
     /**
-     * What is not as this release expects it: columns, types, defaults, nullability, indexes, constraints, functions, and the
-     * publication that the source row names. Only reads. What a database has beyond that is no difference unless it refuses rows.
+     * What is not as this release expects it: columns, types, defaults, nullability, indexes, constraints, functions, the
+     * publication that the source row names, and other publications that block changes. Only reads. What a database has beyond that is no difference unless it refuses rows.
      */
     public static List<Difference> differences(Connection connection, TableNames tables, Scope scope)
             throws SQLException {
         List<Difference> found =
                 new ArrayList<>(ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)));
         boolean hasSource = found.stream().noneMatch(d -> d.where().equals(tables.qualified(TableNames.SOURCE)));
+        String publication = "";
         if (scope == Scope.ALL && hasSource) {
             Optional<Source> source = Source.read(connection, tables);
             if (source.isPresent()) {
-                found.addAll(PublicationCheck.of(
-                        connection, tables, source.get().ownership().publication()));
+                publication = source.get().ownership().publication();
+                found.addAll(PublicationCheck.of(connection, tables, publication));
             } else {
                 found.add(new Difference(
                         tables.qualified(TableNames.SOURCE),
@@ -132,6 +133,7 @@ public final class Schema {
                         "run tailrace db migrate"));
             }
         }
+        found.addAll(ForeignPublications.of(connection, tables, publication));
         return List.copyOf(found);
     }
 

@@ -25,22 +25,97 @@ END
 $sql$;
 
 -- Clean-up and recovery go by inserted_at, because applications may set occurred_at. Existing rows keep NULL, so the table is not
--- rewritten. A default that is not volatile lets COPY insert in batches.
+-- rewritten.
 ALTER TABLE ${outbox} ADD COLUMN inserted_at timestamptz;
 ALTER TABLE ${outbox} ALTER COLUMN inserted_at SET DEFAULT statement_timestamp();
 
--- Overwrites a value that the INSERT supplied, as INSERT … SELECT * does. A BEFORE trigger would end the batching of every COPY.
-CREATE FUNCTION ${schema}.reset_inserted_at() RETURNS trigger
-    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+-- ORMs list every column and send NULL for those that the application did not set. The triggers put the defaults in their place.
+CREATE FUNCTION ${schema}.fill_event() RETURNS trigger
+    LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
-    UPDATE ${outbox} o SET inserted_at = statement_timestamp()
-        WHERE o.id = NEW.id AND o.tableoid = TG_RELID AND o.ctid = NEW.ctid;
-    RETURN NULL;
+    IF NEW.id IS NULL THEN
+        NEW.id := ${schema}.new_id();
+    END IF;
+    NEW.occurred_at := coalesce(NEW.occurred_at, clock_timestamp());
+    NEW.inserted_at := statement_timestamp();
+    -- Some ORMs write an unset JSON field as JSON null.
+    IF NEW.payload_binary IS NOT NULL THEN
+        NEW.payload := nullif(NEW.payload::text, 'null');
+    END IF;
+    RETURN NEW;
 END
 $sql$;
-REVOKE ALL ON FUNCTION ${schema}.reset_inserted_at() FROM PUBLIC;
-CREATE TRIGGER reset_inserted_at AFTER INSERT ON ${outbox} FOR EACH ROW
-    WHEN (NEW.inserted_at IS DISTINCT FROM statement_timestamp()) EXECUTE FUNCTION ${schema}.reset_inserted_at();
+CREATE TRIGGER fill_event BEFORE INSERT ON ${outbox} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_event();
+
+-- Applications have INSERT column by column. They may list the executor's columns, but only with initial values.
+CREATE FUNCTION ${schema}.fill_command() RETURNS trigger
+    LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF NEW.id IS NULL THEN
+        NEW.id := ${schema}.new_id();
+    END IF;
+    NEW.run_at := coalesce(NEW.run_at, now());
+    NEW.status := coalesce(nullif(NEW.status, ''), 'PENDING');
+    NEW.turn := coalesce(NEW.turn, 0);
+    NEW.attempts := coalesce(NEW.attempts, 0);
+    NEW.halts := coalesce(NEW.halts, false);
+    IF NEW.payload_binary IS NOT NULL THEN
+        NEW.payload := nullif(NEW.payload::text, 'null');
+    END IF;
+    IF has_table_privilege(TG_RELID, 'INSERT, UPDATE') THEN
+        NEW.created_at := coalesce(NEW.created_at, clock_timestamp());
+        RETURN NEW;
+    END IF;
+    IF NEW.status <> 'PENDING' OR NEW.turn <> 0 OR NEW.attempts <> 0 OR NEW.halts OR concat(NEW.place, NEW.not_before, NEW.hold,
+            NEW.claim_token, NEW.claimed_until, NEW.last_error, NEW.first_failed_at, NEW.failed_at, NEW.reason, NEW.announced_at,
+            NEW.completed_at) <> '' THEN
+        RAISE insufficient_privilege USING
+            MESSAGE = format('permission denied for table %I: only the executor sets the state of a command', TG_TABLE_NAME),
+            HINT = 'Omit status and the columns after it, or write DEFAULT or NULL. To delay a command, set run_at.';
+    END IF;
+    NEW.hold := NULL;
+    NEW.last_error := NULL;
+    NEW.reason := NULL;
+    NEW.created_at := clock_timestamp();
+    RETURN NEW;
+END
+$sql$;
+CREATE TRIGGER fill_command BEFORE INSERT ON ${command} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_command();
+
+-- PostgreSQL refuses UPDATE and DELETE on a table without a replica identity once any publication publishes them, and the captured
+-- tables have no key. A new partition does not inherit the setting, so migrations and executors call this again. Returns the changed tables.
+-- Locks: each changed table, exclusively.
+CREATE FUNCTION ${schema}.set_replica_identity() RETURNS SETOF text
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
+DECLARE
+    name text;
+BEGIN
+    FOR name IN SELECT c.oid::regclass::text FROM pg_class c
+            WHERE c.oid IN (SELECT t.relid FROM pg_partition_tree(${outbox_text}) t
+                    UNION VALUES (${outbox_text}::regclass), (${command_text}::regclass))
+                AND c.relkind IN ('r', 'p') AND c.relreplident IN ('d', 'n') AND pg_has_role(c.relowner, 'USAGE')
+            ORDER BY c.relispartition, c.oid
+    LOOP
+        EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', name);
+        RETURN NEXT name;
+    END LOOP;
+END
+$sql$;
+REVOKE ALL ON FUNCTION ${schema}.set_replica_identity() FROM PUBLIC;
+DO $sql$
+DECLARE
+    executor text;
+BEGIN
+    PERFORM ${schema}.set_replica_identity();
+    FOR executor IN
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+          FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
+         WHERE c.oid = ${outbox_text}::regclass AND a.privilege_type IN ('UPDATE', 'DELETE')
+    LOOP
+        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.set_replica_identity() TO %s', ${schema_text}, executor);
+    END LOOP;
+END
+$sql$;
 
 -- Both are written by the engine. max_record_bytes: the largest record that the raw topics accept. refusal: why the log of this copy of
 -- the database does not continue the position in Kafka; a recovery clears it.

@@ -1,7 +1,8 @@
--- Last of all: no row can be written that nobody captures. Of a command only what the executor does not own.
+-- Last of all: no row can be written that nobody captures. Column by column, so that fill_command guards the executor's columns.
 GRANT INSERT ON ${outbox} TO ${role};
 GRANT INSERT (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at, dedup_key, max_attempts,
-        tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
+        tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, status, turn, attempts, place, not_before, hold,
+        claim_token, claimed_until, last_error, first_failed_at, failed_at, reason, announced_at, completed_at, created_at, halts)
     ON ${command} TO ${role};
 GRANT EXECUTE ON FUNCTION
     ${schema}.new_id(),

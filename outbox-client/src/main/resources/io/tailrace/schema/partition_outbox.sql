@@ -7,11 +7,16 @@ DO $sql$
 DECLARE
     ends timestamptz :=
         (date_trunc('month', now() AT TIME ZONE 'UTC' + interval '7 days') + interval '1 month') AT TIME ZONE 'UTC';
+    has_view boolean := pg_catalog.to_regclass(pg_catalog.format('%I.outbox_insert', ${schema_text})) IS NOT NULL;
     oldest timestamptz;
     unread record;
     granted record;
 BEGIN
     SELECT min(occurred_at) INTO oldest FROM ${outbox};
+    -- The view first, as an INSERT through it locks them.
+    IF has_view THEN
+        LOCK TABLE ${schema}.outbox_insert IN ACCESS EXCLUSIVE MODE;
+    END IF;
     LOCK TABLE ${outbox} IN ACCESS EXCLUSIVE MODE;
     IF (SELECT relkind <> 'r' FROM pg_catalog.pg_class WHERE oid = ${outbox_text}::regclass) THEN
         RAISE EXCEPTION '% is partitioned already', ${outbox_text};
@@ -19,10 +24,13 @@ BEGIN
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
     -- LIKE copies no triggers. Every partition gets those of the root.
-    DROP TRIGGER IF EXISTS reset_inserted_at ON ${outbox_first};
+    DROP TRIGGER IF EXISTS fill_event ON ${outbox_first};
     IF EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = ${outbox_text}::regclass AND attname = 'inserted_at') THEN
-        CREATE TRIGGER reset_inserted_at AFTER INSERT ON ${outbox} FOR EACH ROW
-            WHEN (NEW.inserted_at IS DISTINCT FROM statement_timestamp()) EXECUTE FUNCTION ${schema}.reset_inserted_at();
+        CREATE TRIGGER fill_event BEFORE INSERT ON ${outbox} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_event();
+    END IF;
+    -- The view has followed the renamed table.
+    IF has_view THEN
+        CREATE OR REPLACE VIEW ${schema}.outbox_insert WITH (security_barrier) AS SELECT * FROM ${outbox} WHERE false;
     END IF;
     -- What the partition was not read for, the whole cannot claim.
     FOR unread IN SELECT conname, pg_catalog.pg_get_constraintdef(oid) AS definition FROM pg_catalog.pg_constraint
@@ -43,6 +51,15 @@ BEGIN
         ALTER TABLE ${outbox_first} RENAME TO ${outbox_default_name};
         ALTER TABLE ${outbox} ATTACH PARTITION ${outbox_default} DEFAULT;
     END;
+    ALTER TABLE ${outbox} REPLICA IDENTITY FULL;
+    ALTER TABLE ${outbox_default} REPLICA IDENTITY FULL;
+    FOR granted IN
+        SELECT attname, privilege_type, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role
+        FROM pg_catalog.pg_attribute, pg_catalog.aclexplode(attacl)
+        WHERE attrelid IN (SELECT relid FROM pg_catalog.pg_partition_tree(${outbox_text}) WHERE isleaf) AND NOT attisdropped
+    LOOP
+        EXECUTE pg_catalog.format('GRANT %s (%I) ON %s TO %s', granted.privilege_type, granted.attname, ${outbox_text}, granted.role);
+    END LOOP;
     -- Who inserts by the root needs no right on a partition; who cleans up does.
     FOR granted IN
         SELECT t.name, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE pg_catalog.quote_ident(pg_catalog.pg_get_userbyid(grantee)) END AS role,

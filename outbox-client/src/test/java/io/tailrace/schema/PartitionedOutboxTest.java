@@ -112,7 +112,7 @@ class PartitionedOutboxTest {
             Jdbc.run(connection, """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
-                    DROP FUNCTION tailrace.reset_inserted_at() CASCADE;
+                    DROP FUNCTION tailrace.fill_event(), tailrace.fill_command(), tailrace.set_replica_identity() CASCADE;
                     ALTER TABLE tailrace.outbox DROP COLUMN inserted_at;
                     ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
                     DELETE FROM tailrace.schema_version WHERE description = 'limits'""");

@@ -171,6 +171,9 @@ public final class Servers implements AutoCloseable {
                     config.source().tables(),
                     Scope.ALL,
                     Ownership.of(config.namespace(), config.source().database()));
+            // Without the trigger the rows of a COPY share an LSN, as in the WAL of release 0.1.0: the hardest case for
+            // a resume.
+            statement.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER fill_event");
         }
     }
 

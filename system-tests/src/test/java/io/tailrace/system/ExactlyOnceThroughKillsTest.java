@@ -36,6 +36,8 @@ class ExactlyOnceThroughKillsTest {
         stack = given;
         app = App.on(stack);
         pipeline = Pipeline.on(stack, settings -> settings.route("shop.*"));
+        // Without the trigger the rows of a COPY share an LSN, as in the WAL of release 0.1.0.
+        stack.execute("ALTER TABLE " + App.EVENTS + " DISABLE TRIGGER fill_event");
         routed = Witness.of(
                 stack, pipeline.destination("shop"), pipeline.topics().commands());
         writers = new Writers(stack, routed::count, SEED);

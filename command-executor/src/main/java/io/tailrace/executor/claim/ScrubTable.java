@@ -24,10 +24,16 @@ public final class ScrubTable {
 
     /** Two rows of one id are two events, and the other may still be needed: none of them is touched. */
     private static final String READ = """
-            SELECT t.payload::text, t.payload_binary, t.content_type, t.headers::text FROM %1$s t
+            SELECT t.payload::text, t.payload_binary, t.content_type, t.headers::text, %4$s FROM %1$s t
             WHERE t.id = ? AND %2$s AND (SELECT count(*) FROM %1$s o WHERE o.id = t.id) = 1
                 AND t.%3$s = coalesce(?::text, t.%3$s)
                 AND coalesce(t.ordering_key, t.id::text) = coalesce(?::text, t.ordering_key, t.id::text) FOR UPDATE""";
+
+    /** If another tool publishes updates, one partition without a replica identity blocks every UPDATE of the table. */
+    private static final String LACKS_IDENTITY = """
+            EXISTS (SELECT FROM pg_publication WHERE pubupdate) AND EXISTS (
+                SELECT FROM pg_partition_tree(pg_partition_root(t.tableoid)) p
+                WHERE (SELECT c.relreplident FROM pg_class c WHERE c.oid = p.relid) = 'd')""";
 
     private static final String WRITE =
             "UPDATE %1$s SET payload = ?::json, payload_binary = ?, headers = ?::json WHERE id = ?";
@@ -44,24 +50,25 @@ public final class ScrubTable {
     private final String read;
     private final String write;
     private final String unseen;
+    private final String setIdentity;
 
-    private ScrubTable(String table, String transactionState, String isDone, String name) {
-        read = READ.formatted(table, isDone, name);
+    private ScrubTable(String table, TableNames names, String isDone, String name) {
+        read = READ.formatted(table, isDone, name, LACKS_IDENTITY);
+        setIdentity = "SELECT " + names.qualified("set_replica_identity") + "()";
         write = WRITE.formatted(table);
-        unseen = UNSEEN.formatted(table, transactionState, isDone);
+        unseen = UNSEEN.formatted(table, names.qualified("transaction_state"), isDone);
     }
 
     /** Rows that were delivered: which ones, the caller knows. */
     public static ScrubTable ofEvents(TableNames names) {
-        return new ScrubTable(
-                names.qualified(names.outbox()), names.qualified("transaction_state"), "true", "event_name");
+        return new ScrubTable(names.qualified(names.outbox()), names, "true", "event_name");
     }
 
     /** Rows that are completed or cancelled. */
     public static ScrubTable ofCommands(TableNames names) {
         return new ScrubTable(
                 names.qualified(names.internalCommand()),
-                names.qualified("transaction_state"),
+                names,
                 "t.status IN ('COMPLETED', 'CANCELLED')",
                 "command_name");
     }
@@ -124,10 +131,16 @@ public final class ScrubTable {
             statement.setString(2, name);
             statement.setString(3, key);
             try (ResultSet row = statement.executeQuery()) {
-                return row.next()
-                        ? Optional.of(new Columns(
-                                row.getString(1), bytes(row.getBytes(2)), row.getString(3), row.getString(4)))
-                        : Optional.empty();
+                if (!row.next()) {
+                    return Optional.empty();
+                }
+                if (row.getBoolean(5)) {
+                    try (Statement repair = connection.createStatement()) {
+                        repair.execute(setIdentity);
+                    }
+                }
+                return Optional.of(
+                        new Columns(row.getString(1), bytes(row.getBytes(2)), row.getString(3), row.getString(4)));
             }
         }
     }

@@ -138,6 +138,19 @@ class ScrubTableTest {
     }
 
     @Test
+    void aNewPartitionThatAnotherToolPublishesDoesNotStopScrubbing() throws SQLException {
+        try (Connection owner = stack.connect()) {
+            Schema.partitionOutbox(
+                    owner, TableNames.DEFAULT, Ownership.of(new Namespace(stack.namespace()), stack.database()));
+        }
+        stack.execute(
+                "CREATE PUBLICATION other FOR ALL TABLES",
+                "CREATE TABLE tailrace.later PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO (MAXVALUE)");
+        UUID id = event("{\"customer\":{\"card\":4711}}", null, null, null);
+        assertThat(events.scrub(connection, id, PATHS)).isTrue();
+    }
+
+    @Test
     void aCommandKeepsItsSecretsUntilItIsDone() throws SQLException {
         for (String status : List.of("PENDING", "DEAD", "COMPLETED", "CANCELLED")) {
             UUID id = UUID.randomUUID();

@@ -38,6 +38,9 @@ public final class DoneRows {
     private static final String DELETE =
             "DELETE FROM ONLY %1$s t WHERE t.ctid = ANY (?::tid[]) AND t.%2$s = ANY (?) AND %3$s AND %4$s";
 
+    private static final String NO_REPLICA_IDENTITY = "55000";
+
+    private final String schema;
     private final String label;
     private final String table;
     private final String id;
@@ -52,6 +55,7 @@ public final class DoneRows {
     private int step = Sweep.ROWS;
 
     private DoneRows(TableNames names, String label, String id, String condition, int ages, Optional<String> name) {
+        this.schema = TableNames.quoted(names.schema());
         this.label = label;
         this.table = names.qualified(label);
         this.id = id;
@@ -180,9 +184,12 @@ public final class DoneRows {
             try {
                 deleted += delete(connection, stretch, found.part(from, to), age, read);
                 from = to;
-            } catch (SQLException slow) {
-                if (SqlStates.kindOf(slow.getSQLState()).orElse(null) != FailureKind.TIMEOUT || to - from == 1) {
-                    throw slow;
+            } catch (SQLException failed) {
+                if (NO_REPLICA_IDENTITY.equals(failed.getSQLState()) && setReplicaIdentity(connection)) {
+                    continue;
+                }
+                if (SqlStates.kindOf(failed.getSQLState()).orElse(null) != FailureKind.TIMEOUT || to - from == 1) {
+                    throw failed;
                 }
                 step = (to - from) / 2;
                 if (!waiting.forTime(Waiting.BREATH)) {
@@ -191,6 +198,14 @@ public final class DoneRows {
             }
         }
         return deleted;
+    }
+
+    /** A new partition has none, and needs one if another tool publishes its deletes. Returns whether a table was changed. */
+    private boolean setReplicaIdentity(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement("SELECT " + schema + ".set_replica_identity()");
+                ResultSet changed = statement.executeQuery()) {
+            return changed.next();
+        }
     }
 
     private int delete(Connection connection, Stretch stretch, Found found, Duration age, Mark read)

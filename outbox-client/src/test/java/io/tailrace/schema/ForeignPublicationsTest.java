@@ -1,0 +1,78 @@
+package io.tailrace.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Test;
+
+/** Publications of other tools that publish UPDATE and DELETE of Tailrace's tables. */
+@RealParts
+class ForeignPublicationsTest {
+
+    @Test
+    void everyTableOfAnUpgradedSchemaWorksBesideAPublicationOfAllTables(Stack stack) throws Exception {
+        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack));
+        Database.runScript(stack, script.substring(0, script.indexOf("BEGIN;\n\n-- V012")));
+        stack.execute("CREATE PUBLICATION other FOR ALL TABLES");
+        Database.migrate(stack);
+
+        assertThat(Database.differences(stack)).isEmpty();
+        deleteFromEveryTable(stack);
+    }
+
+    @Test
+    void aLaterPartitionTakesInsertsAndGetsItsIdentityFromAMigration(Stack stack) throws Exception {
+        Database.migrate(stack);
+        stack.execute(
+                "CREATE PUBLICATION other FOR TABLES IN SCHEMA tailrace WITH (publish_via_partition_root = true)",
+                "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
+        try (Connection connection = stack.connect()) {
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack));
+        }
+        stack.execute(
+                "CREATE TABLE public.later PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO ('3000-01-01')",
+                "INSERT INTO tailrace.outbox (event_name, occurred_at, inserted_at) VALUES ('a.b', '2999-02-01', NULL)");
+
+        assertThat(Database.differences(stack))
+                .singleElement()
+                .asString()
+                .contains("publication other", "ALTER TABLE public.later REPLICA IDENTITY FULL");
+        assertThat(Database.migrate(stack).done()).containsExactly("set REPLICA IDENTITY FULL on public.later");
+        deleteFromEveryTable(stack);
+    }
+
+    @Test
+    void aColumnListIsNamedOnlyIfItBlocksChanges(Stack stack) throws Exception {
+        Database.migrate(stack);
+        stack.execute(
+                "CREATE PUBLICATION inserts FOR TABLE tailrace.outbox (id) WITH (publish = 'insert')",
+                "CREATE PUBLICATION keyed FOR TABLE tailrace.delivery (subscription, event_id) WHERE (subscription = 'a')",
+                "CREATE PUBLICATION filtered FOR TABLE tailrace.outbox WHERE (event_name = 'a.b')");
+        assertThat(Database.differences(stack)).isEmpty();
+
+        for (String table :
+                new String[] {"internal_command (id)", "delivery (event_id)", "delivery WHERE (turn > 0)"}) {
+            stack.execute("CREATE PUBLICATION other FOR TABLE tailrace." + table);
+            assertThatThrownBy(() -> deleteFromEveryTable(stack)).hasMessageContaining("replica identity");
+            assertThat(Database.differences(stack)).singleElement().asString().contains("publication other");
+            stack.execute("DROP PUBLICATION other");
+        }
+        deleteFromEveryTable(stack);
+    }
+
+    private static void deleteFromEveryTable(Stack stack) throws SQLException {
+        try (Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            for (String table :
+                    Database.rows(connection, "SELECT tablename FROM pg_tables WHERE schemaname = 'tailrace'")) {
+                Jdbc.run(connection, "DELETE FROM tailrace." + table);
+            }
+            connection.rollback();
+        }
+    }
+}
