@@ -43,6 +43,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What stands around a handler of events, on a real database and a real broker. The test is the router. */
@@ -274,9 +275,9 @@ class EventPipelineTest {
 
     @Test
     void anUnreadablePayloadIsDeadAtOnceAndItsValueIsNowhere(Stack stack) throws Exception {
-        record Named(String n, int missing) {
+        record Named(String n, @Nullable Integer missing) {
             Named {
-                if (missing == 0) {
+                if (missing == null) {
                     throw new IllegalArgumentException("its n is " + n);
                 }
             }

@@ -26,7 +26,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -140,7 +139,7 @@ class PipelineTest {
 
     @Test
     void aRangeOfVersionsIsUpcastToTheOneOfTheType(Stack stack) throws Exception {
-        record Shipment(int number) {}
+        record Shipment(@Nullable Integer number) {}
         try (Shop shop = Shop.open(stack)) {
             ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
             CommandHandler ranged = new PayloadHandler<Shipment>() {
@@ -172,7 +171,7 @@ class PipelineTest {
             for (String name : List.of("ship", "ship.v2", "send.v1")) {
                 shop.awaitStatus(shop.due(name, "k"), "COMPLETED");
             }
-            assertThat(seen).containsExactly("ship 2 41", "ship.v2 2 0", "send.v1 1 0");
+            assertThat(seen).containsExactly("ship 2 41", "ship.v2 2 null", "send.v1 1 null");
             assertThat(shop.awaitStatus(shop.due("ship.v3", "k"), "DEAD")).containsEntry("reason", "handler-missing");
         }
     }
@@ -188,7 +187,7 @@ class PipelineTest {
             stack.execute(
                     "UPDATE tailrace.internal_command SET payload = '{\"n\": \"s3cret\"}' WHERE id = '" + id + "'");
             shop.due(id, "ship", null, 0);
-            Map<String, @Nullable String> dead = shop.answersTo(id, 1).get(0);
+            var dead = shop.answersTo(id, 1).get(0);
             assertThat(dead)
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "payload-unreadable")

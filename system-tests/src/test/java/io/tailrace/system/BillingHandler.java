@@ -11,6 +11,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +32,18 @@ public final class BillingHandler implements EventHandler {
      * @param needs what it depends on is unavailable until this switch is on
      */
     record Job(
-            int n,
-            int sleepMs,
-            int fail,
+            Integer n,
+            Integer sleepMs,
+            Integer fail,
             @Nullable String unless,
-            @Nullable String needs) {}
+            @Nullable String needs) {
+
+        Job {
+            n = Objects.requireNonNullElse(n, 0);
+            sleepMs = Objects.requireNonNullElse(sleepMs, 0);
+            fail = Objects.requireNonNullElse(fail, 0);
+        }
+    }
 
     @Override
     public String subscription() {

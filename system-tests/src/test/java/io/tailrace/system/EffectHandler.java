@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -29,12 +30,19 @@ public final class EffectHandler implements CommandHandler {
      * @param lock waits for this advisory lock of the database
      */
     record Job(
-            int n,
-            int sleepMs,
-            int fail,
+            Integer n,
+            Integer sleepMs,
+            Integer fail,
             @Nullable String unless,
             @Nullable String rejectUnless,
-            @Nullable Integer lock) {}
+            @Nullable Integer lock) {
+
+        Job {
+            n = Objects.requireNonNullElse(n, 0);
+            sleepMs = Objects.requireNonNullElse(sleepMs, 0);
+            fail = Objects.requireNonNullElse(fail, 0);
+        }
+    }
 
     @Override
     public Set<String> names() {

@@ -2,11 +2,9 @@ package io.tailrace.testing;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.executor.payload.Payloads;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -15,25 +13,21 @@ import org.jspecify.annotations.Nullable;
 /** Reads what rows hold as handlers read it. */
 final class Content {
 
-    private static final ObjectMapper JSON = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .enable(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-            .findAndAddModules()
-            .build();
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     private Content() {}
 
-    static <T> T as(Class<T> type, Optional<Bytes> payload, Named row) {
+    static <T> T as(Class<T> type, ObjectMapper mapper, Optional<Bytes> payload, Named row) {
         Bytes bytes = payload.orElseThrow(() -> new AssertionError("it has no payload: " + row));
         try {
-            T value = JSON.readValue(bytes.array(), type);
+            T value = mapper.readValue(bytes.array(), type);
             if (value == null) {
                 throw new AssertionError("its payload is null: " + row);
             }
             return value;
         } catch (IOException other) {
-            throw new AssertionError("its payload cannot be read as " + type.getName() + ": " + row, other);
+            throw new AssertionError("its payload cannot be read as " + type.getName() + ": " + row + ": "
+                    + Payloads.describe(other, false));
         }
     }
 

@@ -1,6 +1,8 @@
 package io.tailrace.testing;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.payload.Payloads;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -26,7 +28,12 @@ public record PublishedEvent(
 
     /** Its payload, read from JSON as a handler would read it. */
     public <T> T payloadAs(Class<T> type) {
-        return Content.as(type, content.payload(), this);
+        return payloadAs(type, Payloads.DEFAULT);
+    }
+
+    /** Its payload, read with the application's own mapper. */
+    public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
+        return Content.as(type, mapper, content.payload(), this);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.tailrace.testing;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.payload.Payloads;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +57,12 @@ public record ScheduledCommand(
 
     /** Its payload, read from JSON as a handler would read it. Upcasters are not asked. */
     public <T> T payloadAs(Class<T> type) {
-        return Content.as(type, content.payload(), this);
+        return payloadAs(type, Payloads.DEFAULT);
+    }
+
+    /** Its payload, read with the application's own mapper. */
+    public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
+        return Content.as(type, mapper, content.payload(), this);
     }
 
     @Override

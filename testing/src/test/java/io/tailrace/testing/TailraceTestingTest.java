@@ -119,7 +119,8 @@ class TailraceTestingTest {
         assertThatThrownBy(() -> tailrace.scheduled("billing.charge").none())
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("expected no command scheduled named 'billing.charge', there is one");
-        assertThatThrownBy(() -> tailrace.scheduled("billing.charge").only().payloadAs(Job[].class))
+        assertThatThrownBy(() -> tailrace.scheduled("billing.charge").only().payloadAs(Job.class))
+                .hasMessageContaining("missing or null in field n")
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("billing.charge PENDING");
         assertThatThrownBy(() -> tailrace.scheduled("x").get(0))

@@ -1,5 +1,6 @@
 package io.tailrace.executor.handler;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.name.RowName;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Which handler answers to which command name, which to the events of subscriptions, and what stands around all of them. Immutable. */
 public final class Handlers {
@@ -24,6 +26,7 @@ public final class Handlers {
     private final Upcasters upcasters;
     private final List<CommandInterceptor> interceptors;
     private final EventHandlers events;
+    private final @Nullable ObjectMapper mapper;
 
     /** A handler that answers to versions of a name. */
     private record Ranged(Versions versions, CommandHandler handler) {}
@@ -37,6 +40,7 @@ public final class Handlers {
                 .sorted(Comparator.comparingInt(CommandInterceptor::order))
                 .toList();
         this.events = builder.events.build();
+        this.mapper = builder.mapper;
     }
 
     /** None: every command is one without a handler. */
@@ -66,6 +70,7 @@ public final class Handlers {
         builder.upcasters.addAll(upcasters);
         builder.interceptors.addAll(interceptors);
         builder.events.addAll(events);
+        builder.mapper = mapper;
         return builder;
     }
 
@@ -119,6 +124,11 @@ public final class Handlers {
         return upcasters;
     }
 
+    /** The application's mapper for payloads, if it gave one. */
+    public Optional<ObjectMapper> objectMapper() {
+        return Optional.ofNullable(mapper);
+    }
+
     private static String base(RowName name) {
         return String.join(".", name.segments());
     }
@@ -135,6 +145,7 @@ public final class Handlers {
         private final Upcasters.Builder upcasters = new Upcasters.Builder();
         private final List<CommandInterceptor> interceptors = new ArrayList<>();
         private final EventHandlers.Builder events = new EventHandlers.Builder();
+        private @Nullable ObjectMapper mapper;
 
         private Builder() {}
 
@@ -199,13 +210,28 @@ public final class Handlers {
             return this;
         }
 
-        /** Adds the handlers, interceptors and upcasters that {@link ServiceLoader} finds with a class loader. */
+        /** Reads the payloads of commands and events with this mapper, as it is. {@link PayloadMapper#strict()} has the default checks. */
+        public Builder objectMapper(ObjectMapper own) {
+            this.mapper = own;
+            return this;
+        }
+
+        /** Adds the handlers, interceptors, upcasters and the {@link PayloadMapper} that {@link ServiceLoader} finds with a class loader. */
         public Builder addDiscovered(ClassLoader loader) {
             ServiceLoader.load(CommandHandler.class, loader).forEach(this::add);
             ServiceLoader.load(EventHandler.class, loader).forEach(this::add);
             ServiceLoader.load(CommandInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(EventInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(Upcaster.class, loader).forEach(this::add);
+            List<PayloadMapper> mappers = new ArrayList<>();
+            ServiceLoader.load(PayloadMapper.class, loader).forEach(mappers::add);
+            if (mappers.size() > 1) {
+                throw new IllegalArgumentException("both %s and %s are declared as PayloadMapper; keep one of them"
+                        .formatted(classOf(mappers.get(0)), classOf(mappers.get(1))));
+            }
+            if (mapper == null && !mappers.isEmpty()) {
+                mapper = mappers.get(0).objectMapper();
+            }
             return this;
         }
 

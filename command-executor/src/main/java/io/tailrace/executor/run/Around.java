@@ -1,8 +1,10 @@
 package io.tailrace.executor.run;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Upcasters;
+import io.tailrace.executor.payload.Payloads;
 import java.util.List;
 
 /**
@@ -10,8 +12,9 @@ import java.util.List;
  *
  * @param interceptors from the outside in
  * @param upcasters of the payloads
+ * @param mapper reads the payloads
  */
-public record Around(List<CommandInterceptor> interceptors, Upcasters upcasters) {
+public record Around(List<CommandInterceptor> interceptors, Upcasters upcasters, ObjectMapper mapper) {
 
     public Around {
         interceptors = List.copyOf(interceptors);
@@ -19,7 +22,10 @@ public record Around(List<CommandInterceptor> interceptors, Upcasters upcasters)
 
     /** Around handlers of commands. */
     public static Around commands(Handlers handlers) {
-        return new Around(handlers.interceptors(), handlers.upcasters());
+        return new Around(
+                handlers.interceptors(),
+                handlers.upcasters(),
+                handlers.objectMapper().orElse(Payloads.DEFAULT));
     }
 
     /** Around handlers of the events of a subscription. */
@@ -27,6 +33,7 @@ public record Around(List<CommandInterceptor> interceptors, Upcasters upcasters)
         List<CommandInterceptor> adapted = handlers.events().interceptors().stream()
                 .<CommandInterceptor>map(own -> new EventRun.Intercepted(subscription, own))
                 .toList();
-        return new Around(adapted, handlers.events().upcasters());
+        return new Around(
+                adapted, handlers.events().upcasters(), handlers.objectMapper().orElse(Payloads.DEFAULT));
     }
 }

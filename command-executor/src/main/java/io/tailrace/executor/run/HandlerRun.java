@@ -42,7 +42,7 @@ public final class HandlerRun {
         this.guard = guard;
         this.stages = Stages.of(guard, around.interceptors(), ran);
         this.outside = Stages.outside(guard, ran);
-        this.reader = new PayloadReader(around.upcasters());
+        this.reader = new PayloadReader(around.upcasters(), around.mapper());
         this.source = source;
         this.outboxMode = outboxMode;
         this.timeout = timeout;

@@ -3,7 +3,14 @@ package io.tailrace.executor.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -11,11 +18,15 @@ import io.tailrace.executor.claim.CommandRow;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadMapper;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.handler.Versions;
+import io.tailrace.executor.payload.Payloads;
 import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +35,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PayloadReaderTest {
@@ -42,7 +54,42 @@ class PayloadReaderTest {
         }
     }
 
-    record Shipment(String customer, boolean express) {}
+    record Shipment(
+            String customer,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) boolean express) {}
+
+    public static class Bean {
+        public long cents;
+        public int copies = 1;
+    }
+
+    public static class Flat {
+        public int id;
+
+        @JsonUnwrapped
+        public @Nullable Bean bean;
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    @JsonSubTypes(@JsonSubTypes.Type(value = Cash.class, name = "cash"))
+    interface Payment {}
+
+    record Cash(long cents) implements Payment {}
+
+    record Card(long cents) {}
+
+    record Mixed(
+            Card card,
+            Bean bean,
+            Flat flat,
+            Payment payment,
+            Integer count,
+            Byte small,
+            BigInteger big,
+            Float ratio,
+            Boolean flag,
+            DayOfWeek day,
+            List<int[]> rows) {}
 
     record Charge(BigDecimal total, Map<String, Object> more) {}
 
@@ -74,6 +121,64 @@ class PayloadReaderTest {
         unreadable("null", "the payload is null");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"card": {"Cents": 4711}}                      | missing or null   | card.cents
+            {"card": {"cents": null}}                      | missing or null   | card.cents
+            {"bean": {"Cents": 4711}}                      | missing or null   | bean.cents
+            {"card": {"cents": ""}}                        | long              | card.cents
+            {"card": {"cents": 4711.99}}                   | fraction          | card.cents
+            {"payment": {"cents": 4711.5, "type": "cash"}} | fraction          | payment.cents
+            {"rows": [[1, 4711.5]]}                        | fraction          | rows[0][1]
+            {"big": 4711.5}                                | fraction          | big
+            {"count": 47110000000}                         | out of range      | count
+            {"card": {"cents": 9223372036854775808.0}}     | out of range      | card.cents
+            {"small": 200}                                 | out of range      | small
+            {"ratio": 4711e60}                             | out of range      | ratio
+            {"flag": 4711}                                 | out of range      | flag
+            {"day": 2}                                     | DayOfWeek         | day
+            {"day": "2"}                                   | DayOfWeek         | day
+            {"card": {"cents": 1, "cents": 4711}}          | given twice       | card.cents
+            {"count": 1} {"count": 4711}                   | more than one     | line 1,
+            """)
+    void aValueIsNeverChangedOrMadeUpToFit(String payload, String problem, String field) {
+        Handlers upcasting =
+                Handlers.builder().add(Upcaster.of("ship", 1, same -> same)).build();
+        assertThatThrownBy(() -> mixed(Handlers.none(), payload))
+                .isInstanceOf(PayloadUnreadable.class)
+                .hasMessageContainingAll(problem, " " + field + " ")
+                .hasMessageNotContaining("4711");
+        assertThatThrownBy(() -> mixed(upcasting, payload)).hasMessageContaining(problem);
+    }
+
+    @Test
+    void whatLosesNothingIsRead() throws Exception {
+        Mixed read = mixed(Handlers.none(), """
+                {"card": {"cents": 9007199254740993.0}, "bean": {"cents": 0}, "flat": {"id": 0, "cents": 0},
+                 "count": "42", "rows": [[42.0, 1e2]], "flag": 1, "unknown": 1.5}""");
+        assertThat(read.card().cents()).isEqualTo(9007199254740993L);
+        assertThat(read.bean().copies).isEqualTo(1);
+        assertThat(read.flat().bean).isNotNull();
+        assertThat(read.count()).isEqualTo(42);
+        assertThat(read.rows().get(0)).containsExactly(42, 100);
+        assertThat(read.day()).isNull();
+    }
+
+    @Test
+    void anApplicationGivesItsOwnMapper() throws Exception {
+        ObjectMapper own = PayloadMapper.strict()
+                .propertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE)
+                .build();
+        Handlers handlers =
+                Handlers.builder().objectMapper(own).build().toBuilder().build();
+        assertThat(mixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
+        assertThat(Around.events("billing", handlers).mapper()).isSameAs(own);
+    }
+
+    private static Mixed mixed(Handlers handlers, String payload) throws PayloadUnreadable {
+        return read(handlers, "ship", payload, new Ship(Optional.empty()), Mixed.class);
+    }
+
     private static void unreadable(String payload, String problem) {
         assertThatThrownBy(() -> read(Handlers.none(), "ship", payload, new Ship(Optional.empty()), Order.class))
                 .isInstanceOf(PayloadUnreadable.class)
@@ -95,11 +200,13 @@ class PayloadReaderTest {
                 .isEqualTo(new Shipment("c", false));
         assertThat(read(upcasting, "ship", "{\"name\":\"c\"}", toTwo, Shipment.class))
                 .isEqualTo(new Shipment("c", false));
-        assertThat(new PayloadReader(upcasting.upcasters()).version(row("ship", "{}"), OptionalInt.empty(), toThree))
+        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
+                        .version(row("ship", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(3);
-        assertThat(new PayloadReader(upcasting.upcasters()).version(row("ship", "{}"), OptionalInt.empty(), toTwo))
+        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
+                        .version(row("ship", "{}"), OptionalInt.empty(), toTwo))
                 .isEqualTo(2);
-        assertThat(new PayloadReader(upcasting.upcasters())
+        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
                         .version(row("other.v7", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(7);
     }
@@ -133,7 +240,8 @@ class PayloadReaderTest {
 
     private static <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
-        return new PayloadReader(handlers.upcasters()).read(row(name, payload), OptionalInt.empty(), handler, type);
+        return new PayloadReader(handlers.upcasters(), Around.commands(handlers).mapper())
+                .read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 
     private static CommandRow row(String name, String payload) {

@@ -1,0 +1,130 @@
+package io.tailrace.executor.payload;
+
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The default mapper, and what a failure to read means. Descriptions name field and position; Jackson's own messages quote the value. */
+public final class Payloads {
+
+    /** Shared by all handlers without a mapper of their own; never reconfigured. */
+    public static final ObjectMapper DEFAULT = strict().build();
+
+    /** Names of fields are the payload's; those of a map may be anything. */
+    private static final int LONGEST_FIELD = 100;
+
+    private Payloads() {}
+
+    /** A new builder with the default settings. */
+    public static JsonMapper.Builder strict() {
+        return JsonMapper.builder()
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                // A tree keeps every digit of a decimal; by default it would become a double.
+                .enable(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                .findAndAddModules()
+                .addModule(new SimpleModule("exact-numbers").setDeserializerModifier(new ExactNumbers()))
+                .addModule(new SimpleModule("required-fields").setDeserializerModifier(new RequiredFields()));
+    }
+
+    /**
+     * Says why a payload could not be read, without any of its values.
+     *
+     * @param upcast whether upcasters rewrote it: their result has no lines that an operator could look at
+     */
+    public static String describe(IOException failure, boolean upcast) {
+        if (!(failure instanceof JsonProcessingException outer)) {
+            return "it is no JSON (%s)".formatted(failure.getClass().getSimpleName());
+        }
+        JsonProcessingException mismatch = outer.getCause() instanceof JsonParseException syntax ? syntax : outer;
+        boolean isAsSent = !upcast || mismatch instanceof JsonParseException;
+        return problem(mismatch, field(mismatch) + (isAsSent ? position(mismatch) : ""));
+    }
+
+    private static String problem(JsonProcessingException mismatch, String where) {
+        String kind = mismatch.getClass().getSimpleName();
+        // Jackson has no exception classes for these cases.
+        String message = String.valueOf(mismatch.getOriginalMessage());
+        if (message.startsWith("Duplicate field")) {
+            return "a value is given twice" + where;
+        }
+        if (message.startsWith("Trailing token")) {
+            return "it holds more than one JSON value" + where;
+        }
+        if (mismatch instanceof Mismatch) {
+            return message + where;
+        }
+        if (mismatch instanceof StreamConstraintsException
+                || mismatch.getCause() instanceof StreamConstraintsException) {
+            return "it exceeds the mapper's limits of length or depth" + where;
+        }
+        if (mismatch instanceof InvalidDefinitionException definition) {
+            return "Jackson cannot make a %s%s (%s)".formatted(definition.getType(), where, kind);
+        }
+        if (mismatch instanceof ValueInstantiationException refused) {
+            return "%s refuses it%s (%s)"
+                    .formatted(refused.getType().getRawClass().getName(), where, kind);
+        }
+        if (mismatch instanceof MismatchedInputException input && input.getTargetType() != null) {
+            if (message.startsWith("Cannot map `null`")) {
+                return Mismatch.missing(input.getTargetType()) + where;
+            }
+            return "it does not fit %s%s (%s)".formatted(input.getTargetType().getTypeName(), where, kind);
+        }
+        return "%s%s (%s)"
+                .formatted(mismatch instanceof JsonParseException ? "it is no JSON" : "it does not fit", where, kind);
+    }
+
+    private static String field(JsonProcessingException mismatch) {
+        List<JsonMappingException.Reference> steps = new ArrayList<>();
+        if (mismatch instanceof JsonMappingException mapping) {
+            steps.addAll(mapping.getPath());
+        } else if (mismatch.getProcessor() instanceof JsonParser parser) {
+            for (JsonStreamContext at = parser.getParsingContext(); at != null; at = at.getParent()) {
+                if (at.inArray()) {
+                    steps.add(0, new JsonMappingException.Reference(null, at.getCurrentIndex()));
+                } else if (at.hasCurrentName()) {
+                    steps.add(0, new JsonMappingException.Reference(null, at.getCurrentName()));
+                }
+            }
+        }
+        StringBuilder path = new StringBuilder();
+        for (JsonMappingException.Reference step : steps) {
+            String name = step.getFieldName();
+            if (name == null) {
+                path.append('[').append(step.getIndex()).append(']');
+            } else {
+                path.append(path.isEmpty() ? "" : ".")
+                        .append(name.length() > LONGEST_FIELD ? name.substring(0, LONGEST_FIELD) + "…" : name);
+            }
+        }
+        return path.isEmpty() ? "" : " in field " + path;
+    }
+
+    private static String position(JsonProcessingException mismatch) {
+        JsonLocation at = mismatch.getLocation();
+        return at == null || at.getLineNr() < 1
+                ? ""
+                : " at line %d, column %d".formatted(at.getLineNr(), at.getColumnNr());
+    }
+}

@@ -1,0 +1,136 @@
+package io.tailrace.executor.payload;
+
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Refuses a payload that leaves a primitive field of a class with setters or public fields at 0 or false. Jackson checks only constructor
+ * parameters. A field with another initial value, or with {@code @JsonSetter(nulls = …)}, is optional.
+ */
+final class RequiredFields extends BeanDeserializerModifier {
+
+    private static final long serialVersionUID = 1L;
+
+    /** The fields that were set on the object being read; an attribute of the context. */
+    private record Given(Set<String> names) {}
+
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+            DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+        if (builder.getValueInstantiator().canCreateFromObjectWith()
+                || builder.getValueInstantiator().canCreateUsingDelegate()
+                || builder.getObjectIdReader() != null) {
+            return builder;
+        }
+        for (BeanPropertyDefinition field : bean.findProperties()) {
+            SettableBeanProperty property = builder.findProperty(field.getFullName());
+            AnnotatedMember getter = field.getAccessor();
+            if (property != null && getter != null && property.getType().isPrimitive()) {
+                Nulls nulls = property.getMetadata().getValueNulls();
+                if (nulls == null || nulls == Nulls.FAIL) {
+                    getter.fixAccess(false);
+                    builder.addOrReplaceProperty(new Required(property, getter), true);
+                }
+            }
+        }
+        return builder;
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyDeserializer(
+            DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> found) {
+        return checked(found);
+    }
+
+    private static JsonDeserializer<?> checked(JsonDeserializer<?> found) {
+        List<Required> fields = new ArrayList<>();
+        if (found instanceof BeanDeserializer ofBean) {
+            ofBean.properties().forEachRemaining(property -> {
+                if (property instanceof Required required) {
+                    fields.add(required);
+                }
+            });
+        }
+        return fields.isEmpty() ? found : new Checked(found, fields.toArray(Required[]::new));
+    }
+
+    private static final class Required extends SettableBeanProperty.Delegating {
+
+        private static final long serialVersionUID = 1L;
+
+        private final AnnotatedMember getter;
+
+        Required(SettableBeanProperty property, AnnotatedMember getter) {
+            super(property);
+            this.getter = getter;
+        }
+
+        @Override
+        protected SettableBeanProperty withDelegate(SettableBeanProperty property) {
+            return new Required(property, getter);
+        }
+
+        @Override
+        public void deserializeAndSet(JsonParser parser, DeserializationContext context, Object bean)
+                throws IOException {
+            super.deserializeAndSet(parser, context, bean);
+            if (context.getAttribute(Given.class) instanceof Given given) {
+                given.names().add(getName());
+            }
+        }
+    }
+
+    private static final class Checked extends DelegatingDeserializer {
+
+        private static final long serialVersionUID = 1L;
+
+        private final Required[] fields;
+
+        Checked(JsonDeserializer<?> found, Required[] fields) {
+            super(found);
+            this.fields = fields;
+        }
+
+        @Override
+        protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> found) {
+            return checked(found);
+        }
+
+        @Override
+        public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            if (parser.hasCurrentToken() && parser.currentToken().isScalarValue()) {
+                return super.deserialize(parser, context);
+            }
+            Object outer = context.getAttribute(Given.class);
+            Given given = new Given(new HashSet<>());
+            context.setAttribute(Given.class, given);
+            Object bean = super.deserialize(parser, context);
+            context.setAttribute(Given.class, outer);
+            for (Required field : fields) {
+                Class<?> type = field.getType().getRawClass();
+                if (!given.names().contains(field.getName())
+                        && ClassUtil.defaultValue(type).equals(field.getter.getValue(bean))) {
+                    throw Mismatch.wrapWithPath(new Mismatch(parser, Mismatch.missing(type)), bean, field.getName());
+                }
+            }
+            return bean;
+        }
+    }
+}
