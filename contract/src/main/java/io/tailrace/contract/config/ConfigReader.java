@@ -66,8 +66,9 @@ public final class ConfigReader {
     }
 
     private static Value<KafkaConfig> kafka(Section section) {
-        Value<String> servers = section.value(Keys.BOOTSTRAP_SERVERS);
+        Value<String> pasted = section.commaSeparated(Keys.BOOTSTRAP_SERVERS);
         Map<String, String> properties = section.section("properties").texts();
+        Value<String> servers = section.make(Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(pasted.get(), properties));
         return section.make(() -> new KafkaConfig(servers.get(), properties));
     }
 

@@ -267,7 +267,8 @@ final class Keys {
                     ValueType.SWITCH,
                     "Whether `/metrics`, `/health/live` and `/health/ready` are served.")
             .byDefault(true);
-    static final Key<String> HTTP_HOST = Key.of("http.host", ValueType.TEXT, "Address to listen on; `0.0.0.0` for all.")
+    static final Key<String> HTTP_HOST = Key.of(
+                    "http.host", Addresses.LISTEN_HOST, "Address to listen on; `0.0.0.0` for all.")
             .byDefault("127.0.0.1");
     static final Key<Integer> HTTP_PORT = Key.of(
                     "http.port", ValueType.NUMBER, "Port to listen on; 0 takes a free one, which is logged.")

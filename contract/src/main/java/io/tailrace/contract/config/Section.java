@@ -55,11 +55,27 @@ final class Section {
 
     /** What a key says, or its default; a problem is reported now and met again when the value is asked for. */
     <T extends Comparable<? super T>> Value<T> value(Key<T> key) {
+        return value(key, false);
+    }
+
+    /** The same for a key that may also be written as a list. */
+    Value<String> commaSeparated(Key<String> key) {
+        return value(key, true);
+    }
+
+    /** A list of single values with commas between them; anything else as it is. */
+    private static @Nullable Object joined(@Nullable Object found) {
+        return found instanceof List<?> elements && elements.stream().allMatch(String.class::isInstance)
+                ? String.join(",", elements.stream().map(String.class::cast).toList())
+                : found;
+    }
+
+    private <T extends Comparable<? super T>> Value<T> value(Key<T> key, boolean takesList) {
         String name = key.path().substring(key.path().lastIndexOf('.') + 1);
         taken.add(name);
         String here = pathOf(name);
         try {
-            T value = key.type().reading().read(report.placeholders.fill(textOf(key, name)));
+            T value = key.type().reading().read(report.placeholders.fill(textOf(key, name, takesList)));
             if (!key.allows(value)) {
                 throw new Unreadable("must be " + key.range());
             }
@@ -80,8 +96,8 @@ final class Section {
         return Placeholders.namesFile(String.valueOf(node.get(name)));
     }
 
-    private String textOf(Key<?> key, String name) throws Unreadable {
-        Object found = node.get(name);
+    private String textOf(Key<?> key, String name, boolean takesList) throws Unreadable {
+        Object found = takesList ? joined(node.get(name)) : node.get(name);
         if (found instanceof Map || found instanceof List) {
             throw new Unreadable("must be a single value (" + key.type().form() + ")");
         }
@@ -185,7 +201,8 @@ final class Section {
     }
 
     private void collect(String prefix, Map<?, ?> nodes, Map<String, String> texts) {
-        nodes.forEach((key, found) -> {
+        nodes.forEach((key, written) -> {
+            Object found = joined(written);
             String name = prefix + key;
             taken.add(String.valueOf(key));
             if (found instanceof Map<?, ?> deeper) {
@@ -193,7 +210,13 @@ final class Section {
                 return;
             }
             try {
-                if (found == null || found instanceof List) {
+                if (texts.containsKey(name)) {
+                    throw new Unreadable("stands there twice, nested and with dots; keep one of them");
+                }
+                if (found == null) {
+                    throw new Unreadable("has no value; write '' for an empty one");
+                }
+                if (found instanceof List) {
                     throw new Unreadable("must be a single value");
                 }
                 texts.put(name, report.placeholders.fill(found.toString()));
@@ -228,13 +251,31 @@ final class Section {
         for (Object key : node.keySet()) {
             String name = String.valueOf(key);
             if (!taken.contains(name)) {
-                String here = pathOf(name);
-                String meant = Suggestion.of(here, report.known)
-                        .map(suggestion -> "; did you mean " + suggestion + "?")
-                        .orElse("");
-                report.add(here, "is not known" + meant);
+                // In {password:secret} the value is part of the key.
+                String shown = name.replaceFirst("(?s)[:= ].*", "");
+                report.add(
+                        pathOf(name),
+                        pathOf(shown),
+                        shown.equals(name)
+                                ? unknown(name)
+                                : "must be written key: value, with a space after the colon");
             }
         }
+    }
+
+    private String unknown(String name) {
+        if (name.contains(".") && report.known.contains(pathOf(name))) {
+            return "must be nested, not joined by dots; write " + name.replace(".", ": {") + ": …"
+                    + name.replaceAll("[^.]", "").replace('.', '}');
+        }
+        if (String.valueOf(node.get(name)).matches("(jdbc:)?postgres(ql)?:.*")
+                || (path.startsWith("source") && name.matches("(?i).*(url|uri|dsn)"))) {
+            return "is not known: a source " + Addresses.NO_URL;
+        }
+        return "is not known"
+                + Suggestion.of(pathOf(name), report.known)
+                        .map(suggestion -> "; did you mean " + suggestion + "?")
+                        .orElse("");
     }
 
     private String pathOf(String name) {
@@ -285,9 +326,13 @@ final class Section {
         }
 
         void add(String path, String message) {
+            add(path, path, message);
+        }
+
+        void add(String path, String shown, String message) {
             Integer line = lines.get(path);
             problems.add(new Problem(
-                    path, line == null ? java.util.OptionalInt.empty() : java.util.OptionalInt.of(line), message));
+                    shown, line == null ? java.util.OptionalInt.empty() : java.util.OptionalInt.of(line), message));
         }
 
         /** All of them, in the order of the file; those of keys that do not stand there come last. */

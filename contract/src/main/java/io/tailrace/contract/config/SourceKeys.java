@@ -34,7 +34,7 @@ final class SourceKeys {
                         .formatted(SourceConfig.MAX_NAME_LENGTH));
         host = Key.of(
                         section + ".host",
-                        ValueType.TEXT,
+                        Addresses.DATABASE_HOST,
                         "PostgreSQL server. A direct address: a replication connection cannot go through a pooler.")
                 .byDefault("localhost");
         port = Key.of(section + ".port", ValueType.NUMBER, "Port of the PostgreSQL server.")
@@ -42,7 +42,7 @@ final class SourceKeys {
                 .byDefault(5432);
         database = Key.of(
                 section + ".database",
-                ValueType.TEXT,
+                Addresses.DATABASE,
                 "The database whose tables are captured and whose commands are run.");
         user = Key.of(
                 section + ".user",

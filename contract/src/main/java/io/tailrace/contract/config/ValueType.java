@@ -89,8 +89,8 @@ record ValueType<T extends Comparable<? super T>>(String form, Reading<T> readin
 
     private static Boolean isTrue(String text) throws Unreadable {
         return switch (text) {
-            case "true" -> true;
-            case "false" -> false;
+            case "true", "True", "TRUE" -> true;
+            case "false", "False", "FALSE" -> false;
             default -> throw new Unreadable("must be true or false");
         };
     }

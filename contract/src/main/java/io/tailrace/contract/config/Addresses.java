@@ -1,0 +1,83 @@
+package io.tailrace.contract.config;
+
+import io.tailrace.contract.config.ValueType.Unreadable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads addresses as they are pasted from consoles and other tools. Problems never quote the text: a URL may hold a password. */
+final class Addresses {
+
+    static final String NO_URL =
+            "takes no URL or connection string; write its parts under the keys host, port, database, user, password and sslmode";
+
+    static final ValueType<String> DATABASE_HOST = new ValueType<>("text", text -> host(text, NO_URL), text -> text);
+    static final ValueType<String> LISTEN_HOST = new ValueType<>(
+            "text", text -> host(text, "takes no URL; write an address such as 127.0.0.1 or 0.0.0.0"), text -> text);
+    static final ValueType<String> DATABASE = new ValueType<>("text", Addresses::database, text -> text);
+
+    /** The driver takes several hosts, and the key {@code port} is that of the last. */
+    private static final Pattern ENDS_IN_PORT = Pattern.compile("(.*,)?(\\[.*]|[^:,]*):[^:,]*");
+
+    private static final Pattern BROKER = Pattern.compile("(?:([\\w+.-]+)://)?([\\w.%:\\[\\]-]*:(\\d{1,5}))/?");
+    private static final Set<String> SECURED = Set.of("SSL", "SASL_SSL", "SASL_PLAINTEXT");
+    private static final int LAST_PORT = 65_535;
+
+    private Addresses() {}
+
+    private static String host(String text, String ifUrl) throws Unreadable {
+        String host = text.strip();
+        if (host.startsWith("/") && !host.startsWith("//")) {
+            throw new Unreadable("cannot be a Unix socket; write a host name such as localhost");
+        }
+        if (!host.matches("[^/@=;?\\s]*")) {
+            throw new Unreadable(ifUrl);
+        }
+        if (ENDS_IN_PORT.matcher(host).matches()) {
+            throw new Unreadable("ends in a port; write the host alone, and the number under the key port");
+        }
+        return host;
+    }
+
+    private static String database(String text) throws Unreadable {
+        if (text.contains("://") || text.contains("password=")) {
+            throw new Unreadable(NO_URL);
+        }
+        return text;
+    }
+
+    /**
+     * Brokers as comma-separated {@code host:port}.
+     *
+     * @throws IllegalArgumentException saying what to write instead
+     */
+    static String brokers(String text, Map<String, String> properties) {
+        if (text.contains("@")) {
+            throw new IllegalArgumentException(
+                    "takes no user or password; write host:port, and the login as sasl.jaas.config under kafka.properties");
+        }
+        List<String> brokers = new ArrayList<>();
+        for (String address : text.replaceAll("[,;\\s]+", " ").strip().split(" ", -1)) {
+            Matcher parts = BROKER.matcher(address);
+            if (!parts.matches() || Integer.parseInt(parts.group(3)) > LAST_PORT) {
+                throw new IllegalArgumentException(
+                        "address " + (brokers.size() + 1) + " must be host:port, such as broker:9092 or [::1]:9092");
+            }
+            String scheme = Objects.requireNonNullElse(parts.group(1), "")
+                    .toUpperCase(Locale.ROOT)
+                    .replace("KAFKA+", "");
+            if (SECURED.contains(scheme) && !properties.containsKey("security.protocol")) {
+                throw new IllegalArgumentException(
+                        "Kafka ignores %1$s:// in an address; add security.protocol: %1$s under kafka.properties"
+                                .formatted(scheme));
+            }
+            brokers.add(parts.group(2));
+        }
+        return String.join(",", brokers);
+    }
+}
