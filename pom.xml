@@ -66,6 +66,7 @@
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml.version>2.5</snakeyaml.version>
     <!-- The broker's own word on it: this follows kafka-server's log4j-api. -->
     <log4j.version>2.25.4</log4j.version>
 
@@ -159,6 +160,12 @@
         <groupId>io.tailrace</groupId>
         <artifactId>cli</artifactId>
         <version>${project.version}</version>
+      </dependency>
+
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
 
       <!-- Families that keep their own order -->

@@ -137,6 +137,11 @@ is_built() {
 
 # Builds one module and what it needs.
 build() {
+    for place in "$home/$module" "$home/$module/target"; do
+        if [ -e "$place" ] && [ ! -w "$place" ]; then
+            die "Tailrace must be built first, and this user cannot write to $place. Run it once as the owner, or use a copy of your own."
+        fi
+    done
     found=$(find_java jdk) || no_java 'a JDK'
     JAVA_HOME=$(java_home_of "${found#* }")
     export JAVA_HOME

@@ -4,16 +4,22 @@ import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code config check}: reads a file and names everything that is wrong with it; connects to nothing. */
 @Command(
         name = "check",
-        description = "Read a configuration and name everything that is wrong with it. Connects to nothing.",
+        description =
+                "Name everything in a configuration that a start on this machine would refuse. Connects to nothing.",
         mixinStandardHelpOptions = true,
         footer = {"", "Example:", "  tailrace config check --config tailrace.yml"})
 final class ConfigCheckVerb implements Callable<Integer> {
@@ -24,11 +30,27 @@ final class ConfigCheckVerb implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
+    @Parameters(paramLabel = "<part>", arity = "0..*", description = "engine, router, executor or all (default).")
+    private List<String> parts = List.of();
+
+    @Option(
+            names = "--file-only",
+            description = "Leave out the state directory and the handler jars: the file is for another machine.")
+    private boolean fileOnly;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // by picocli
+    private CommandSpec spec;
+
     @Override
     public Integer call() {
         Path file = config.file();
         try {
-            TailraceConfig read = config.read();
+            StartChecks checks = new StartChecks(file);
+            TailraceConfig read = checks.config();
+            List<String> warnings = new ArrayList<>(
+                    checks.require(PartName.named(parts, spec), !fileOnly).warnings());
+            warnings.forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
             if (output.isJson()) {
                 output.json(List.of());
             } else {

@@ -102,13 +102,16 @@ class ConfigOption {
     }
 
     static TailraceConfig read(Path file) {
+        return read(file.toString(), text(file));
+    }
+
+    static String text(Path file) {
         try {
-            return read(file.toString(), Files.readString(file));
+            return TextFile.read(file);
         } catch (NoSuchFileException absent) {
             throw new ConfigRefused(file + ": does not exist");
         } catch (IOException unreadable) {
-            throw new ConfigRefused("%s: cannot be read (%s)"
-                    .formatted(file, unreadable.getClass().getSimpleName()));
+            throw new ConfigRefused(file + ": cannot be read: " + Failures.reason(unreadable));
         }
     }
 
@@ -131,7 +134,7 @@ class ConfigOption {
 
         @Override
         public String file(String path) throws IOException {
-            return Files.readString(Path.of(path));
+            return TextFile.read(Path.of(path));
         }
     }
 }

@@ -1,11 +1,19 @@
 package io.tailrace.cli;
 
+import com.fasterxml.jackson.core.JacksonException;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.operations.OperationFailed;
 import io.tailrace.proof.ProofStuck;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
+import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -36,8 +44,41 @@ final class Failures implements IExecutionExceptionHandler {
             err.println(thrown.getClass().getSimpleName() + ": " + thrown.getMessage());
             return Exit.FAILED;
         }
+        Optional<String> ofMachine = io.tailrace.broker.Failures.causes(thrown)
+                .flatMap(cause -> ofMachine(cause).stream())
+                .findFirst();
+        if (ofMachine.isPresent()) {
+            err.println(ofMachine.get());
+            return Exit.FAILED;
+        }
         err.println("This is a bug in Tailrace:");
         thrown.printStackTrace(err);
         return Exit.FAILED;
+    }
+
+    /** A failure of this machine's files, disks or sockets. */
+    private static Optional<String> ofMachine(Throwable cause) {
+        if (cause instanceof FileSystemException file) {
+            return Optional.of(
+                    "Cannot use %s: %s. Correct that, or name another path.".formatted(file.getFile(), reason(file)));
+        }
+        boolean isOfMachine = cause instanceof InvalidPathException
+                || (cause instanceof IOException && !(cause instanceof JacksonException));
+        return isOfMachine ? Optional.of("Input or output failed: " + cause) : Optional.empty();
+    }
+
+    /** Java gives the common file errors no text but the path. */
+    static String reason(IOException failure) {
+        if (failure instanceof AccessDeniedException) {
+            return "permission denied for user " + System.getProperty("user.name");
+        }
+        if (failure instanceof NoSuchFileException) {
+            return "no such file or directory";
+        }
+        if (failure instanceof FileAlreadyExistsException) {
+            return "it exists and is not a directory";
+        }
+        String reason = failure instanceof FileSystemException file ? file.getReason() : failure.getMessage();
+        return reason == null ? failure.getClass().getSimpleName() : reason;
     }
 }

@@ -10,6 +10,7 @@ import io.tailrace.contract.config.HttpConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -51,9 +52,7 @@ final class HttpListener implements AutoCloseable {
         try {
             server = HttpServer.create(new InetSocketAddress(config.host(), config.port()), 0);
         } catch (IOException taken) {
-            throw new StartRefused(
-                    "http: cannot listen on %s:%d (%s); set http.port to another one, or 0 for a free one"
-                            .formatted(config.host(), config.port(), taken.getMessage()));
+            throw refusal(config, taken);
         }
         ThreadPoolExecutor threads =
                 new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), task -> {
@@ -125,5 +124,22 @@ final class HttpListener implements AutoCloseable {
                 out.write(bytes);
             }
         }
+    }
+
+    /** @throws StartRefused when the address cannot be listened on now */
+    static void requireFree(HttpConfig config) {
+        if (config.enabled()) {
+            try (ServerSocket socket = new ServerSocket()) {
+                socket.bind(new InetSocketAddress(config.host(), config.port()));
+            } catch (IOException taken) {
+                throw refusal(config, taken);
+            }
+        }
+    }
+
+    private static StartRefused refusal(HttpConfig config, IOException taken) {
+        return new StartRefused(
+                "http: cannot listen on %s:%d (%s); set http.port to another one, or 0 for a free one; http.host must be an address of this machine"
+                        .formatted(config.host(), config.port(), taken.getMessage()));
     }
 }

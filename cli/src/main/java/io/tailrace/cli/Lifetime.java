@@ -54,6 +54,11 @@ final class Lifetime implements AutoCloseable {
         return asked.await(within.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    /** Waits until the process is asked to end. */
+    void awaitEnd() throws InterruptedException {
+        asked.await();
+    }
+
     /** Gives a stop at least this long. */
     void allow(Duration stop) {
         stopWithin.accumulateAndGet(stop, (one, other) -> one.compareTo(other) > 0 ? one : other);

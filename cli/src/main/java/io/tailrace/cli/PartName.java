@@ -13,6 +13,13 @@ import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;
 import java.time.Clock;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The parts there are, in the order in which a row meets them, and the one place where each is made. */
 enum PartName {
@@ -50,5 +57,23 @@ enum PartName {
         Metrics.forgetGauges(
                 metrics, UpkeepMetrics.PREFIX, "source", one.source().name());
         return new KeptExecutor(new CommandExecutor(one, handlers, metrics, clock), new Upkeep(one, metrics, clock));
+    }
+
+    /** The parts that a command line names; all if it names none. */
+    static Set<PartName> named(List<String> parts, CommandSpec spec) {
+        Set<PartName> names = EnumSet.noneOf(PartName.class);
+        for (String part : parts.isEmpty() ? List.of("all") : parts) {
+            if (part.equals("all")) {
+                names.addAll(EnumSet.allOf(PartName.class));
+                continue;
+            }
+            names.add(Arrays.stream(PartName.values())
+                    .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
+                    .findFirst()
+                    .orElseThrow(() -> new CommandLine.ParameterException(
+                            spec.commandLine(),
+                            "there is no part '" + part + "': say engine, router, executor or all")));
+        }
+        return names;
     }
 }

@@ -2,7 +2,6 @@ package io.tailrace.cli;
 
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -18,7 +17,7 @@ record Reloading(Path file, Function<String, TailraceConfig> reader) {
     /** Begins; SIGHUP is heard from now on, whichever parts run: it must not end one that has nothing to read again. */
     ConfigReload begin(TailraceConfig running, List<Part> parts) {
         ConfigReload reload = new ConfigReload(
-                () -> Files.readString(file),
+                () -> TextFile.read(file),
                 reader,
                 running,
                 changed -> parts.forEach(part -> part.reload(changed)),

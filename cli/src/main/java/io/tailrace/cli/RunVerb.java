@@ -1,13 +1,8 @@
 package io.tailrace.cli;
 
-import io.tailrace.executor.handler.Handlers;
-import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,28 +39,11 @@ final class RunVerb implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        Set<PartName> names = names();
+        Set<PartName> names = PartName.named(parts, spec);
         try (Lifetime lifetime = Lifetime.begin()) {
-            Handlers handlers = HandlerJars.discovered(Thread.currentThread().getContextClassLoader());
+            HandlerJars handlers = names.contains(PartName.EXECUTOR) ? HandlerJars.onClassPath() : HandlerJars.NONE;
             return new Service(config.read(), names, handlers, config.reloading())
                     .run(lifetime, spec.commandLine().getErr(), () -> {});
         }
-    }
-
-    private Set<PartName> names() {
-        Set<PartName> names = EnumSet.noneOf(PartName.class);
-        for (String part : parts.isEmpty() ? List.of("all") : parts) {
-            if (part.equals("all")) {
-                names.addAll(EnumSet.allOf(PartName.class));
-                continue;
-            }
-            names.add(Arrays.stream(PartName.values())
-                    .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
-                    .findFirst()
-                    .orElseThrow(() -> new CommandLine.ParameterException(
-                            spec.commandLine(),
-                            "there is no part '" + part + "': say engine, router, executor or all")));
-        }
-        return names;
     }
 }

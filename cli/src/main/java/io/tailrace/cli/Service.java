@@ -3,7 +3,6 @@ package io.tailrace.cli;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.executor.handler.Handlers;
 import java.io.PrintWriter;
 import java.time.Clock;
 import java.time.Duration;
@@ -21,13 +20,13 @@ final class Service {
 
     private final TailraceConfig config;
     private final Set<PartName> names;
-    private final Handlers handlers;
+    private final HandlerJars jars;
     private final Reloading reloading;
 
-    Service(TailraceConfig config, Set<PartName> names, Handlers handlers, Reloading reloading) {
+    Service(TailraceConfig config, Set<PartName> names, HandlerJars jars, Reloading reloading) {
         this.config = config;
         this.names = names;
-        this.handlers = handlers;
+        this.jars = jars;
         this.reloading = reloading;
     }
 
@@ -43,7 +42,11 @@ final class Service {
         }
         PrometheusMeterRegistry metrics = Metrics.registry();
         List<Part> parts = names.stream()
-                .map(name -> name.make(config, handlers, metrics, Clock.systemUTC()))
+                .map(name -> name.make(
+                        name == PartName.EXECUTOR ? jars.applyTo(config) : config,
+                        jars.handlers(),
+                        metrics,
+                        Clock.systemUTC()))
                 .toList();
         try (RunningParts running = RunningParts.start(parts);
                 ConfigReload reload = reloading.begin(config, running.all());

@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cli.CommandLines.Ran;
 import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 class DevRefusalsTest {
 
@@ -36,6 +42,43 @@ class DevRefusalsTest {
         Ran ran = dev(0);
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
         assertThat(ran.err()).contains("kafka.bootstrap-servers must be 127.0.0.1:<port> with a port from 1 to 65535");
+    }
+
+    @Test
+    void aDirectoryThatCannotBeMadeIsNoBug() throws IOException {
+        Path file = Files.createFile(data.resolve("file"));
+        for (Path directory : List.of(file, file.resolve("below"))) {
+            Ran ran = CommandLines.tailrace("dev", "--data", directory.toString());
+            assertThat(ran.exit()).isEqualTo(Exit.FAILED);
+            assertThat(ran.err())
+                    .contains(file.toString(), "ot a directory", "--data")
+                    .doesNotContain("bug in");
+        }
+    }
+
+    @Test
+    void aFileErrorOfAnyVerbIsNoBug() {
+        StringWriter err = new StringWriter();
+        CommandLine line = Tailrace.commandLine().setErr(new PrintWriter(err));
+        new Failures()
+                .handleExecutionException(
+                        new UncheckedIOException(new AccessDeniedException("/data")), line, line.parseArgs());
+        assertThat(err.toString()).contains("/data: permission denied").doesNotContain("bug in");
+    }
+
+    @Test
+    void aTakenHttpPortIsRefusedBeforeTheServersStart() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Files.writeString(data.resolve("tailrace.yml"), """
+                    namespace: dev
+                    source: {port: %1$d, database: app, user: postgres}
+                    kafka: {bootstrap-servers: "127.0.0.1:%1$d"}
+                    http: {port: %1$d}
+                    """.formatted(taken.getLocalPort()));
+            assertThat(CommandLines.tailrace("dev", "--data", data.toString()).err())
+                    .contains("set http.port");
+            assertThat(data.resolve("postgres")).doesNotExist();
+        }
     }
 
     @Test
@@ -76,6 +119,7 @@ class DevRefusalsTest {
                 namespace: dev
                 source: {host: 127.0.0.1, port: 1, database: app, user: postgres, sslmode: disable}
                 kafka: {bootstrap-servers: "127.0.0.1:%d"}
+                http: {port: 0}
                 """.formatted(kafkaPort));
         return CommandLines.tailrace("dev", "--data", data.toString());
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,29 @@ class DevTest {
             assertThat(awaitDeadLetter()).isNotEmpty();
             dev.terminate();
             dev.awaitExit(STOP);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void runsWithoutAnExecutorAndItsServersOutliveAPartThatGivesUp() throws Exception {
+        try (ChildJvm dev = ChildJvm.of(Tailrace.class)
+                .heap("768m")
+                .arguments("dev", "--no-executor", "--data", data.toString())
+                .start()) {
+            dev.awaitLine("Ctrl-C stops it.", START);
+            assertThat(dev.output())
+                    .anyMatch(line -> line.contains("Every user of this machine"))
+                    .noneMatch(line -> line.contains("Handlers: "));
+
+            execute("DROP PUBLICATION " + config().slot());
+            insert("sales.order-placed", "{}");
+            dev.awaitLine("PostgreSQL and Kafka keep running", START);
+
+            execute("SELECT 1");
+            assertThat(verb("dlq", "list").exit()).isZero();
+            dev.terminate();
+            assertThat(dev.awaitExit(SOON)).isEqualTo(Exit.FAILED);
         }
     }
 

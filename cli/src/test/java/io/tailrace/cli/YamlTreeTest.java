@@ -47,14 +47,14 @@ class YamlTreeTest {
     void aKeyThatStandsThereTwiceIsRefused() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "http:\n  port: 1\n  host: x\n  port: 2\n"))
                 .isInstanceOf(ConfigRefused.class)
-                .hasMessage("f.yml: line 4: http.port: stands there twice (line 2)");
+                .hasMessageContaining("line 4: http.port: stands there twice (line 2)");
     }
 
     @Test
     void whatIsNoYamlIsNamedWithItsLineAndWithoutItsText() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "source:\n  password: 's3cret\n"))
                 .isInstanceOf(ConfigRefused.class)
-                .hasMessageStartingWith("f.yml: line ")
+                .hasMessageContaining("line 2: ")
                 .hasMessageNotContaining("s3cret");
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "- a\n- b\n"))
                 .isInstanceOf(ConfigRefused.class)

@@ -41,17 +41,7 @@ final class Subscriptions implements AutoCloseable {
             Handlers handlers,
             MeterRegistry registry,
             Clock clock) {
-        List<String> configured = config.subscriptionNames();
-        List<String> unknown = handlers.events().subscriptions().stream()
-                .filter(name -> !configured.contains(name))
-                .sorted()
-                .map(name ->
-                        "a handler works for subscription %s, which the configuration does not have: add subscriptions.%s.events"
-                                .formatted(name, name))
-                .toList();
-        if (!unknown.isEmpty()) {
-            throw new StartRefused(unknown);
-        }
+        requireConfigured(config, handlers);
         List<SubscriptionExecutor> executors = new ArrayList<>();
         for (SubscriptionConfig subscription : config.subscriptions()) {
             if (handlers.events().subscriptions().contains(subscription.name())) {
@@ -105,6 +95,20 @@ final class Subscriptions implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    static void requireConfigured(TailraceConfig config, Handlers handlers) {
+        List<String> configured = config.subscriptionNames();
+        List<String> unknown = handlers.events().subscriptions().stream()
+                .filter(name -> !configured.contains(name))
+                .sorted()
+                .map(name ->
+                        "a handler works for subscription %s, which the configuration does not have: add subscriptions.%s.events"
+                                .formatted(name, name))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new StartRefused(unknown);
         }
     }
 }

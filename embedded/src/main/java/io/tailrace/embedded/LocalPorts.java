@@ -49,8 +49,11 @@ final class LocalPorts {
         try {
             bindOnce(port);
         } catch (IOException inUse) {
+            boolean forbidden = String.valueOf(inUse.getMessage()).contains("Permission denied");
             throw new EmbeddedStartException(
-                    "Port %d for %s is in use (%s). Stop what listens there, or choose another port."
+                    (forbidden
+                                    ? "Port %d for %s is not allowed for this user (%s). Choose a port above 1023."
+                                    : "Port %d for %s is in use (%s). Stop what listens there, or choose another port.")
                             .formatted(port, server, inUse.getMessage()),
                     inUse,
                     OptionalInt.of(port));

@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Locale;
 import java.util.Properties;
+import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.tukaani.xz.XZInputStream;
@@ -65,8 +66,14 @@ final class PostgresBinaries {
             return Directories.create(Path.of(configured));
         }
         Path home = Path.of(System.getProperty("user.home", ""));
-        if (home.isAbsolute() && Files.isWritable(home)) {
-            return Directories.create(home.resolve(".cache").resolve("tailrace"));
+        Path cache = home.resolve(".cache").resolve("tailrace");
+        // A run under sudo may have left a part of this path to root.
+        Path nearest = Stream.of(cache, home.resolve(".cache"))
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(home);
+        if (home.isAbsolute() && Files.isWritable(nearest)) {
+            return Directories.create(cache);
         }
         return Directories.createPrivate(
                 Path.of(System.getProperty("java.io.tmpdir"), "tailrace-" + System.getProperty("user.name")));

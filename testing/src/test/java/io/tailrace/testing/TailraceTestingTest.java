@@ -120,9 +120,8 @@ class TailraceTestingTest {
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("expected no command scheduled named 'billing.charge', there is one");
         assertThatThrownBy(() -> tailrace.scheduled("billing.charge").only().payloadAs(Job.class))
-                .hasMessageContaining("missing or null in field n")
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("billing.charge PENDING");
+                .hasMessageContainingAll("billing.charge PENDING", "missing or null in field n");
         assertThatThrownBy(() -> tailrace.scheduled("x").get(0))
                 .isInstanceOf(IndexOutOfBoundsException.class)
                 .hasMessageContaining("billing.charge PENDING");

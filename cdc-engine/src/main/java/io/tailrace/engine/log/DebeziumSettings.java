@@ -51,7 +51,8 @@ public final class DebeziumSettings {
         return settings;
     }
 
-    private static void source(Properties settings, SourceConfig source) {
+    /** @throws StartRefused when Debezium cannot reach a server or database of this name */
+    public static void check(SourceConfig source) {
         if (!HOST.matcher(source.host()).matches()) {
             throw new StartRefused(
                     "source.host '%s': the engine takes one host name or IPv4 address. Give the server a name, in DNS or in /etc/hosts."
@@ -62,6 +63,10 @@ public final class DebeziumSettings {
                     "source.database '%s': the engine reaches no database with %%, +, ?, / or & in its name. Rename it: ALTER DATABASE … RENAME TO …"
                             .formatted(source.database()));
         }
+    }
+
+    private static void source(Properties settings, SourceConfig source) {
+        check(source);
         settings.setProperty("database.hostname", source.host());
         settings.setProperty("database.port", Integer.toString(source.port()));
         settings.setProperty("database.dbname", source.database());

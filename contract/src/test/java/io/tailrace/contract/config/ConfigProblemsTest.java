@@ -184,7 +184,8 @@ class ConfigProblemsTest {
     void noSecretIsPrinted() {
         TailraceConfig config = read(leastWith("source.password", "s3cret", "kafka.properties", Map.of("p", "s3cret")));
         assertThat(config.toString()).doesNotContain("s3cret");
-        assertThat(problems(leastWith("source.password", List.of("s3cret"), "kafka.properties.p", List.of(List.of("s3cret")))))
+        assertThat(problems(leastWith(
+                        "source.password", List.of("s3cret"), "kafka.properties.p", List.of(List.of("s3cret")))))
                 .hasSize(2)
                 .noneMatch(problem -> problem.contains("s3cret"));
         TailraceConfig several = read(severalWith(Map.of("database", "a", "user", "u", "password", "s3cret")));

@@ -52,19 +52,23 @@ final class LocalState {
         Path all = config.router().stateDirectory();
         try {
             Files.createDirectories(all);
-            Files.delete(Files.createTempFile(all, "tailrace", ".probe"));
+
         } catch (IOException failed) {
-            throw new StartRefused(
-                    "router.state-directory %s cannot be written: %s. Give it to the user of this process, or name another"
-                            .formatted(all.toAbsolutePath(), failed));
+            throw unwritable(all, failed);
         }
-        loadLibrary();
+        StateDirectory.check(config);
         LocalState state = new LocalState(all.resolve(config.namespace().routerApplicationId()));
         state.look();
         return state;
     }
 
-    private static void loadLibrary() {
+    static StartRefused unwritable(Path directory, Exception failed) {
+        return new StartRefused(
+                "router.state-directory %s cannot be written: %s. Give it to the user of this process, or name another"
+                        .formatted(directory.toAbsolutePath(), failed));
+    }
+
+    static void loadLibrary() {
         try {
             RocksDB.loadLibrary();
         } catch (RuntimeException | LinkageError failed) {

@@ -1,0 +1,26 @@
+package io.tailrace.executor;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.webhook.Webhooks;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The steps of an executor's start that need no server. */
+public final class ExecutorChecks {
+
+    private ExecutorChecks() {}
+
+    /** Each throws {@link StartRefused} or passes, whatever the others do. */
+    public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
+        List<Runnable> checks = new ArrayList<>();
+        new TreeMap<>(config.executor().webhooks())
+                .forEach((name, webhook) -> checks.add(() -> Webhooks.added(handlers, Map.of(name, webhook), clock)));
+        checks.add(() -> Subscriptions.requireConfigured(config, handlers));
+        return checks;
+    }
+}
