@@ -6,6 +6,7 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.ErrorTrail;
+import io.tailrace.postgres.ConnectFailure;
 import java.sql.SQLException;
 import java.util.Optional;
 
@@ -24,21 +25,29 @@ final class Causes {
     }
 
     static StartRefused refused(SourceConfig source, SQLException e) {
-        StartRefused refused = new StartRefused(
-                ("The database %s at %s:%d refuses user %s: %s. The engine needs LOGIN, REPLICATION, and SELECT and UPDATE on the"
-                                + " source table. As an administrator, as far as they lack: ALTER ROLE %6$s REPLICATION; GRANT USAGE ON"
-                                + " SCHEMA %7$s TO %6$s; GRANT SELECT, UPDATE ON %8$s TO %6$s")
-                        .formatted(
-                                source.database(),
-                                source.host(),
-                                source.port(),
-                                source.user(),
-                                e.getMessage(),
-                                TableNames.quoted(source.user()),
-                                TableNames.quoted(source.tables().schema()),
-                                source.tables().qualified(TableNames.SOURCE)));
+        StartRefused refused = new StartRefused(describe(source, e));
         refused.initCause(e);
         return refused;
+    }
+
+    static String describe(SourceConfig source, SQLException e) {
+        if (e instanceof ConnectFailure) {
+            return String.valueOf(e.getMessage());
+        }
+        if (!"42501".equals(e.getSQLState())) {
+            return "the database: " + e.getMessage();
+        }
+        return ("The database %s at %s:%d refuses user %s: %s. As an administrator, grant what is missing:"
+                        + " GRANT USAGE ON SCHEMA %7$s TO %6$s; GRANT SELECT, UPDATE ON %8$s TO %6$s")
+                .formatted(
+                        source.database(),
+                        source.host(),
+                        source.port(),
+                        source.user(),
+                        e.getMessage(),
+                        TableNames.quoted(source.user()),
+                        TableNames.quoted(source.tables().schema()),
+                        source.tables().qualified(TableNames.SOURCE));
     }
 
     static String describe(Optional<Throwable> cause) {

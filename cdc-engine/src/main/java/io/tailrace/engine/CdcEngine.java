@@ -373,7 +373,7 @@ public final class CdcEngine implements Part {
         if (Causes.needsSomebody(e) && !firstOutcome.isDone()) {
             throw Causes.refused(config.source(), e);
         }
-        return "the database: " + e.getMessage();
+        return Causes.describe(config.source(), e);
     }
 
     private void beInterruptible(boolean may) {

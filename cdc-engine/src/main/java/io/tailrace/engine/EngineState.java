@@ -105,7 +105,7 @@ final class EngineState {
         if (before.equals(after) || (before.state() == next && next == Health.State.STARTING)) {
             return;
         }
-        String more = next == Health.State.WAITING ? "; it begins anew by itself" : "";
+        String more = next == Health.State.WAITING ? " (the engine keeps retrying)" : "";
         LOG.atLevel(level).log("Engine {} -> {}: slot={} {}{}", before.state(), next, slot, detail, more);
     }
 

@@ -35,7 +35,7 @@ final class ConfigCheckVerb implements Callable<Integer> {
 
     @Option(
             names = "--file-only",
-            description = "Leave out the state directory and the handler jars: the file is for another machine.")
+            description = "Leave out certificates, state directory and handler jars: the file is for another machine.")
     private boolean fileOnly;
 
     @Spec

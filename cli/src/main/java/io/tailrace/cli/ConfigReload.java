@@ -3,6 +3,7 @@ package io.tailrace.cli;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -172,6 +173,10 @@ final class ConfigReload implements AutoCloseable {
     }
 
     private static Object value(RecordComponent section, TailraceConfig config) {
+        if (section.getName().equals("sources")) {
+            // A rotated file needs no restart.
+            return config.sources().stream().map(SourceConfig::current).toList();
+        }
         try {
             return section.getAccessor().invoke(config);
         } catch (ReflectiveOperationException bug) {

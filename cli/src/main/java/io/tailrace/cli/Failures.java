@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JacksonException;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.operations.OperationFailed;
+import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.proof.ProofStuck;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -34,6 +35,7 @@ final class Failures implements IExecutionExceptionHandler {
             return Exit.REFUSED;
         }
         if (thrown instanceof VerbFailed
+                || thrown instanceof ConnectFailure
                 || thrown instanceof OperationFailed
                 || thrown instanceof EmbeddedStartException
                 || thrown instanceof ProofStuck) {

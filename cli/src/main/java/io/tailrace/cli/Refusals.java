@@ -2,6 +2,7 @@ package io.tailrace.cli;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.postgres.ConnectFailure;
 import java.io.PrintWriter;
 import java.sql.SQLException;
 import java.util.List;
@@ -14,6 +15,19 @@ final class Refusals {
 
     /** Without Kafka what the database alone can tell, and a line that says so. */
     static List<String> of(TailraceConfig config, boolean several, String file, PrintWriter err) throws SQLException {
+        try {
+            return ask(config, several, file, err);
+        } catch (ConnectFailure failure) {
+            if (!failure.isPooler()) {
+                throw failure;
+            }
+            err.println("note: the engine's start is not checked: " + failure.getMessage());
+            return List.of();
+        }
+    }
+
+    private static List<String> ask(TailraceConfig config, boolean several, String file, PrintWriter err)
+            throws SQLException {
         EngineOperations engine = new EngineOperations(config);
         Optional<String> noKafka = Server.KAFKA.problem(config, several, file);
         if (noKafka.isPresent()) {

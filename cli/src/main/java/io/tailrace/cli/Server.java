@@ -3,6 +3,7 @@ package io.tailrace.cli;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.ConnectFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,9 +36,10 @@ enum Server {
             try (Connection connection = SourceConnection.open(config.source())) {
                 return Optional.empty();
             } catch (SQLException refused) {
-                String state = refused.getSQLState();
-                boolean silent = state == null || state.startsWith("08");
-                return Optional.of(silent ? SILENT : " says: " + refused.getMessage());
+                return Optional.of(
+                        refused instanceof ConnectFailure login
+                                ? " " + login.reason()
+                                : " says: " + refused.getMessage());
             }
         }
     },

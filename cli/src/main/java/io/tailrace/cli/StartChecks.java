@@ -5,6 +5,8 @@ import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.log.DebeziumSettings;
 import io.tailrace.executor.ExecutorChecks;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.router.topology.StateDirectory;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -44,17 +46,20 @@ final class StartChecks {
     /**
      * Checks these parts.
      *
-     * @param onThisMachine whether state directory and handler jars are checked too
+     * @param onThisMachine whether certificate files, state directory and handler jars are checked too
      * @return the handlers that were loaded for it
      * @throws ConfigRefused with all problems
      */
     HandlerJars require(Set<PartName> parts, boolean onThisMachine) {
-        if (parts.contains(PartName.ENGINE)) {
-            for (int i = 0; i < config.sources().size(); i++) {
-                var source = config.sources().get(i);
-                run(
-                        lines.containsKey("sources") ? "sources[" + i + "]." : "source.",
-                        () -> DebeziumSettings.check(source));
+        boolean connects = parts.contains(PartName.ENGINE) || parts.contains(PartName.EXECUTOR);
+        for (int i = 0; i < config.sources().size(); i++) {
+            var source = config.sources().get(i);
+            String section = lines.containsKey("sources") ? "sources[" + i + "]." : "source.";
+            if (parts.contains(PartName.ENGINE)) {
+                run(section, () -> DebeziumSettings.check(source));
+            }
+            if (connects && onThisMachine) {
+                run(section, Sessions.of(source, Purpose.ENGINE)::checkFiles);
             }
         }
         if (parts.contains(PartName.ROUTER) && onThisMachine) {

@@ -44,7 +44,6 @@ final class Pool {
         pool.setMaximumPoolSize(config.executor().workers() + 4);
         pool.setMinimumIdle(1);
         pool.setAutoCommit(false);
-        pool.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         pool.setConnectionTimeout(FOR_A_CONNECTION.toMillis());
         pool.setValidationTimeout(FOR_A_CONNECTION.toMillis() / 2);
         pool.setInitializationFailTimeout(-1);

@@ -41,7 +41,7 @@ final class CommandRows {
             WHERE d.id = ANY (?) AND d.ordering_key IS NOT NULL GROUP BY d.id""";
 
     /** Nobody waits longer for a number, and nobody's table is read for longer because of it. */
-    private static final String IN_TIME = "SET statement_timeout = '10s'";
+    private static final String IN_TIME = "SET LOCAL statement_timeout = '10s'";
 
     private static final String CANCELLED = "57014";
 
@@ -78,6 +78,7 @@ final class CommandRows {
                 ? Map.of()
                 : database.call("counting newer commands", connection -> {
                     connection.setReadOnly(true);
+                    connection.setAutoCommit(false);
                     try (Statement settings = connection.createStatement()) {
                         settings.execute(IN_TIME);
                     }
@@ -114,9 +115,10 @@ final class CommandRows {
     private Map<UUID, Standing> look(List<UUID> ids) {
         return database.call("looking at commands", connection -> {
             connection.setReadOnly(true);
+            connection.setAutoCommit(false);
             try (Statement settings = connection.createStatement()) {
                 // A row that a policy hides must not be taken for one that is gone: refused instead.
-                settings.execute("SET row_security = off");
+                settings.execute("SET LOCAL row_security = off");
             }
             return look(connection, ids);
         });

@@ -5,12 +5,9 @@ import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 
 /** Connections for an operator's few statements: short-lived, autocommitting, with an end to everything. */
 final class Database {
-
-    private static final int STATEMENT_TIMEOUT_SECONDS = 30;
 
     private final SourceConfig source;
 
@@ -25,10 +22,13 @@ final class Database {
 
     /** @throws OperationFailed naming the database */
     <T> T call(String what, Work<T> work) {
-        try (Connection connection = Sessions.of(source, Purpose.OPERATOR).open();
-                Statement limit = connection.createStatement()) {
-            limit.execute("SET statement_timeout = '" + STATEMENT_TIMEOUT_SECONDS + "s'");
-            return work.with(connection);
+        try (Connection connection = Sessions.of(source, Purpose.OPERATOR).open()) {
+            T result = work.with(connection);
+            if (!connection.getAutoCommit()) {
+                // A pooler discards a server connection that is left in a transaction.
+                connection.rollback();
+            }
+            return result;
         } catch (SQLException failed) {
             throw new OperationFailed(
                     "%s in %s at %s:%d failed".formatted(what, source.database(), source.host(), source.port()),

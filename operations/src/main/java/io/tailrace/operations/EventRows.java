@@ -132,9 +132,10 @@ final class EventRows {
 
     private static Connection readOnly(Connection connection) throws SQLException {
         connection.setReadOnly(true);
+        connection.setAutoCommit(false);
         try (Statement settings = connection.createStatement()) {
             // A row that a policy hides must not be taken for one that is gone: refused instead.
-            settings.execute("SET row_security = off");
+            settings.execute("SET LOCAL row_security = off");
         }
         return connection;
     }

@@ -87,9 +87,10 @@ final class HaltingRows {
         Map<UUID, Optional<Halt>> seen = new HashMap<>();
         new Database(source).call("looking at which rows keys stop", connection -> {
             connection.setReadOnly(true);
+            connection.setAutoCommit(false);
             try (Statement settings = connection.createStatement()) {
                 // A row that a policy hides must not be taken for one that is not there: refused instead.
-                settings.execute("SET row_security = off");
+                settings.execute("SET LOCAL row_security = off");
             }
             for (int from = 0; from < ids.size(); from += STEP) {
                 List<UUID> some = ids.subList(from, Math.min(ids.size(), from + STEP));

@@ -183,7 +183,8 @@ public final class Status {
     private OfSource source(
             TailraceConfig one, Optional<String> problem, Optional<String> noKafka, List<String> problems) {
         problem.ifPresent(problems::add);
-        Optional<String> noSource = problem.map(said -> "PostgreSQL does not answer");
+        Optional<String> noSource = problem.map(
+                said -> said.contains("does not answer") ? "PostgreSQL does not answer" : "PostgreSQL cannot be used");
         Looking looking = new Looking(problems);
         SourceProbe probe = new SourceProbe(one);
         return new OfSource(

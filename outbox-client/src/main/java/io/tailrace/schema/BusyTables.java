@@ -43,6 +43,23 @@ final class BusyTables {
                 GROUP BY a.pid, a.usename, a.application_name, a.xact_start) h
             ORDER BY h.xact_start LIMIT 3""";
 
+    /** The key holds the schema, because migrations of two schemas do not disturb each other. */
+    private static final String LOCK = "SELECT pg_catalog.%s(pg_catalog.hashtextextended('tailrace migrate ' || ?, 0))";
+
+    /** Another migration, and the transactions of any database that a new slot waits for. */
+    private static final String OPEN = """
+            SELECT who FROM (
+                SELECT format('pid %s (%s, %s) %s', a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'without a name'),
+                    CASE WHEN l.pid IS NULL THEN 'has a transaction open in ' || a.datname ELSE 'runs another migration' END) AS who,
+                    CASE WHEN l.pid IS NULL THEN age(a.backend_xid) END AS age
+                FROM pg_catalog.pg_stat_activity a
+                LEFT JOIN pg_catalog.pg_locks l ON l.pid = a.pid AND l.locktype = 'advisory' AND l.granted AND a.datname = current_database()
+                    AND l.classid::bigint << 32 | l.objid::bigint = hashtextextended('tailrace migrate ' || ?, 0)
+                WHERE a.backend_xid IS NOT NULL OR l.pid IS NOT NULL
+                UNION ALL
+                SELECT format('prepared transaction %L is open in %s', gid, database), age(transaction) FROM pg_catalog.pg_prepared_xacts) o
+            ORDER BY age DESC NULLS FIRST LIMIT 5""";
+
     private final Connection connection;
     private final String schema;
     private final int tries;
@@ -60,7 +77,7 @@ final class BusyTables {
     }
 
     /**
-     * Does the work in one transaction, again and again while tables that it needs are in use.
+     * Does the work in one transaction under the migration lock, again and again while tables that it needs are in use.
      *
      * @param what the work is, for people
      * @throws SQLException of state 55P03, naming who is in the way, when the tables never were free
@@ -70,6 +87,7 @@ final class BusyTables {
             try {
                 Jdbc.transaction(connection, () -> {
                     Jdbc.run(connection, WAIT);
+                    lock("pg_advisory_xact_lock");
                     work.run();
                 });
                 return;
@@ -77,7 +95,7 @@ final class BusyTables {
                 if (!IN_USE.contains(failed.getSQLState())) {
                     throw failed;
                 }
-                String holders = holders();
+                String holders = named(HOLDERS, OPEN);
                 if (attempt == tries) {
                     throw new SQLException(
                             "%s: the tables were in use at each of %d tries, nothing of it is done: %s. Fix: run it when it is quiet, or stop the executors and whatever else holds a transaction open, then run it again; what was applied before stays"
@@ -93,8 +111,56 @@ final class BusyTables {
         }
     }
 
-    private String holders() throws SQLException {
-        List<String> holders = Jdbc.list(connection, HOLDERS, row -> row.getString(1), schema);
-        return holders.isEmpty() ? "whoever had them has ended by now" : String.join("; ", holders);
+    /**
+     * Does work that blocks no application in one transaction under the migration lock. Waits one second for each try.
+     *
+     * @throws SQLException of state 55P03, naming the sessions that it waited for
+     */
+    void waiting(String what, Jdbc.Work work) throws SQLException {
+        try {
+            Jdbc.transaction(connection, () -> {
+                Jdbc.run(connection, "SET LOCAL lock_timeout = '" + tries + "s'");
+                lock("pg_advisory_xact_lock");
+                work.run();
+            });
+        } catch (SQLException failed) {
+            if (!"55P03".equals(failed.getSQLState())) {
+                throw failed;
+            }
+            throw new SQLException(
+                    "%s waited %d s for other sessions: %s. Fix: let them finish, or end them with SELECT pg_terminate_backend(pid) or ROLLBACK PREPARED; then migrate again"
+                            .formatted(what, tries, named(OPEN, HOLDERS)),
+                    failed.getSQLState(),
+                    failed);
+        }
+    }
+
+    /** Keeps the migration lock between the steps of the work too. Behind a pooler that is impossible, and migrations share the steps. */
+    void alone(Jdbc.Work work) throws SQLException {
+        if (!Jdbc.isDirect(connection)) {
+            work.run();
+            return;
+        }
+        waiting("the migration", () -> lock("pg_advisory_lock"));
+        try {
+            work.run();
+        } finally {
+            lock("pg_advisory_unlock");
+        }
+    }
+
+    private void lock(String function) throws SQLException {
+        Jdbc.list(connection, LOCK.formatted(function), row -> true, schema);
+    }
+
+    /** The sessions that the first query with a result finds. */
+    private String named(String... queries) throws SQLException {
+        for (String query : queries) {
+            List<String> sessions = Jdbc.list(connection, query, row -> row.getString(1), schema);
+            if (!sessions.isEmpty()) {
+                return String.join("; ", sessions);
+            }
+        }
+        return "those sessions have ended by now";
     }
 }

@@ -61,6 +61,11 @@ final class Jdbc {
     static void transaction(Connection connection, Work work) throws SQLException {
         connection.setAutoCommit(false);
         try {
+            // The connection may be an application's, with any defaults.
+            run(
+                    connection,
+                    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = 0;"
+                            + " SET LOCAL standard_conforming_strings = on; SET LOCAL quote_all_identifiers = off");
             work.run();
             connection.commit();
         } catch (SQLException | RuntimeException | Error failure) {
@@ -72,6 +77,21 @@ final class Jdbc {
             throw failure;
         } finally {
             connection.setAutoCommit(true);
+        }
+    }
+
+    /** Whether the connection is known to reach the server without a pooler, which announces a process id of its own. */
+    static boolean isDirect(Connection connection) throws SQLException {
+        try {
+            // By name: this module does not depend on the driver.
+            Class<?> driver = Class.forName("org.postgresql.PGConnection");
+            return connection.isWrapperFor(driver)
+                    && exists(
+                            connection,
+                            "SELECT WHERE pg_catalog.pg_backend_pid() = ?",
+                            driver.getMethod("getBackendPID").invoke(connection.unwrap(driver)));
+        } catch (ReflectiveOperationException anotherDriver) {
+            return false;
         }
     }
 }

@@ -18,16 +18,6 @@ import java.util.stream.Stream;
  */
 final class Migrator {
 
-    /** Session lock, so that it spans the transactions; the key holds the schema, as two schemas do not get into each other's way. */
-    private static final String LOCK =
-            "SELECT pg_catalog.pg_advisory_lock(pg_catalog.hashtextextended('tailrace migrate ' || ?, 0))";
-
-    private static final String UNLOCK =
-            "SELECT pg_catalog.pg_advisory_unlock(pg_catalog.hashtextextended('tailrace migrate ' || ?, 0))";
-
-    /** A migration waits behind another this long, and for open transactions when it makes the slot; for tables {@link BusyTables}. */
-    private static final String LOCK_TIMEOUT = "60s";
-
     private final Connection connection;
     private final TableNames tables;
     private final Scope scope;
@@ -56,25 +46,13 @@ final class Migrator {
             throw new IllegalStateException(
                     "a migration runs several transactions of its own; give it a connection in autocommit mode");
         }
-        Prerequisites.require(connection, tables, scope);
-        String lockTimeout = Jdbc.first(
-                        connection, "SELECT pg_catalog.current_setting('lock_timeout')", row -> row.getString(1))
-                .orElseThrow();
-        setLockTimeout(LOCK_TIMEOUT);
-        try {
-            Jdbc.list(connection, LOCK, row -> true, tables.schema());
-            try {
-                underLock(grants);
-            } finally {
-                Jdbc.list(connection, UNLOCK, row -> true, tables.schema());
-            }
-        } finally {
-            setLockTimeout(lockTimeout);
-        }
+        Prerequisites.require(connection, tables, scope, ownership.slot());
+        busy.alone(() -> steps(grants));
         return new MigrationReport(done, Prerequisites.notes(connection, tables));
     }
 
-    private void underLock(Grants grants) throws SQLException {
+    /** Checks what stands, and returns the versions to apply. */
+    private List<Migration> missing() throws SQLException {
         Map<String, String> applied = applied();
         refuseOtherTexts(applied);
         List<Migration> missing = Migrations.of(scope).stream()
@@ -84,17 +62,27 @@ final class Migrator {
         if (scope == Scope.ALL && applied.containsKey(Migrations.SOURCE_TABLE.label())) {
             refuseOtherOwner();
         }
+        return missing;
+    }
+
+    /** Each step is a transaction under the migration lock, and looks again at what another migration may have done. */
+    private void steps(Grants grants) throws SQLException {
+        List<Migration> missing = new ArrayList<>();
+        busy.waiting("reading the schema's version", () -> {
+            missing.addAll(missing());
+            versionTable();
+        });
         versions(missing);
         refuse(
                 ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)),
                 "the tables are not as this release expects them");
         if (scope == Scope.ALL) {
             replicaIdentity();
-            publication();
-            slotAndSource();
+            busy.waiting("creating the publication", this::publication);
+            busy.waiting("creating the slot", this::slotAndSource);
         }
         for (Map.Entry<String, String> granted : grants.sql(template, scope).entrySet()) {
-            grant(granted.getKey(), granted.getValue());
+            busy.waiting("granting", () -> grant(granted.getKey(), granted.getValue()));
         }
     }
 
@@ -158,7 +146,7 @@ final class Migrator {
         }
     }
 
-    private void versions(List<Migration> missing) throws SQLException {
+    private void versionTable() throws SQLException {
         if (!Jdbc.exists(connection, "SELECT FROM pg_catalog.pg_namespace WHERE nspname = ?", tables.schema())) {
             Jdbc.run(connection, template.fill("CREATE SCHEMA ${schema}"));
             done.add("created schema " + tables.schema());
@@ -166,8 +154,18 @@ final class Migrator {
         if (!tableExists("schema_version")) {
             Jdbc.run(connection, template.fillResource("schema_version.sql"));
         }
+    }
+
+    private void versions(List<Migration> missing) throws SQLException {
         for (Migration migration : missing) {
             busy.change(migration.label(), () -> {
+                if (Jdbc.exists(
+                        connection,
+                        template.fill("SELECT FROM ${schema}.schema_version WHERE version = ? AND description = ?"),
+                        migration.version(),
+                        migration.description())) {
+                    return;
+                }
                 Jdbc.run(connection, template.fill(migration.text()));
                 Jdbc.list(
                         connection,
@@ -177,8 +175,8 @@ final class Migrator {
                         migration.version(),
                         migration.description(),
                         migration.checksum());
+                done.add("applied " + migration.label());
             });
-            done.add("applied " + migration.label());
         }
     }
 
@@ -246,7 +244,7 @@ final class Migrator {
 
     private void grant(String role, String sql) throws SQLException {
         String before = acls();
-        Jdbc.transaction(connection, () -> Jdbc.run(connection, sql));
+        Jdbc.run(connection, sql);
         if (!before.equals(acls())) {
             done.add((scope == Scope.ALL ? "granted INSERT and EXECUTE to " : "granted EXECUTE to ") + role);
         }
@@ -270,10 +268,6 @@ final class Migrator {
                 "SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ? AND c.relname = ?",
                 tables.schema(),
                 name);
-    }
-
-    private void setLockTimeout(String value) throws SQLException {
-        Jdbc.list(connection, "SELECT pg_catalog.set_config('lock_timeout', ?, false)", row -> true, value);
     }
 
     private static void refuse(List<Difference> differences, String head) {

@@ -1,6 +1,7 @@
 package io.tailrace.schema;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.failure.Hosting;
 import io.tailrace.contract.name.TableNames;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,7 +39,7 @@ final class Prerequisites {
                     .orElseThrow();
         }
 
-        List<String> problems(Scope scope) {
+        List<String> problems(Scope scope, Hosting hosting) {
             List<String> found = new ArrayList<>();
             if (major < OLDEST || major > NEWEST) {
                 found.add(
@@ -53,8 +54,7 @@ final class Prerequisites {
                 found.add("the server is a standby in recovery; connect to the primary");
             }
             if (scope == Scope.ALL && !walLevel.equals("logical")) {
-                found.add("wal_level is %s; run ALTER SYSTEM SET wal_level = 'logical' and restart the server"
-                        .formatted(walLevel));
+                found.add("wal_level is %s; %s".formatted(walLevel, hosting.enableDecoding()));
             }
             return found;
         }
@@ -64,14 +64,13 @@ final class Prerequisites {
     record Role(
             String name,
             String database,
-            boolean mayReplicate,
             boolean mayCreateInDatabase,
             boolean schemaExists,
             boolean mayCreateInSchema) {
 
         /** Reads catalogs only. Parameter: the schema. */
         private static final String QUERY = """
-                SELECT r.rolname, current_database(), r.rolsuper OR r.rolreplication,
+                SELECT r.rolname, current_database(),
                     has_database_privilege(current_database(), 'CREATE'), n.oid IS NOT NULL,
                     coalesce(has_schema_privilege(n.oid, 'CREATE'), false)
                 FROM pg_catalog.pg_roles r LEFT JOIN pg_catalog.pg_namespace n ON n.nspname = ?
@@ -86,8 +85,7 @@ final class Prerequisites {
                                     row.getString(2),
                                     row.getBoolean(3),
                                     row.getBoolean(4),
-                                    row.getBoolean(5),
-                                    row.getBoolean(6)),
+                                    row.getBoolean(5)),
                             tables.schema())
                     .orElseThrow();
         }
@@ -95,9 +93,6 @@ final class Prerequisites {
         List<String> problems(Scope scope, TableNames tables) {
             List<String> found = new ArrayList<>();
             String role = TableNames.quoted(name);
-            if (scope == Scope.ALL && !mayReplicate) {
-                found.add("role %1$s may not make a replication slot; run ALTER ROLE %1$s REPLICATION".formatted(role));
-            }
             if (!mayCreateInDatabase && (scope == Scope.ALL || !schemaExists)) {
                 found.add("role %1$s may not create schema and publication; run GRANT CREATE ON DATABASE %2$s TO %1$s"
                         .formatted(role, TableNames.quoted(database)));
@@ -114,12 +109,39 @@ final class Prerequisites {
             SELECT c.relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
             WHERE n.nspname = ? AND c.relname = ANY (ARRAY[?, ?, 'delivery']) AND c.relrowsecurity ORDER BY 1""";
 
+    /** The server checks the right first, and then rejects the empty name. Managed services grant the right in ways of their own. */
+    private static final String TRY_SLOT = """
+            DO $$ BEGIN
+                PERFORM pg_catalog.pg_create_logical_replication_slot('', 'pgoutput');
+            EXCEPTION WHEN insufficient_privilege THEN RAISE; WHEN OTHERS THEN NULL;
+            END $$""";
+
     private Prerequisites() {}
 
     /** @throws StartRefused naming each thing that is not met and its fix */
-    static void require(Connection connection, TableNames tables, Scope scope) throws SQLException {
-        List<String> problems = new ArrayList<>(Server.read(connection).problems(scope));
-        problems.addAll(Role.read(connection, tables).problems(scope, tables));
+    static void require(Connection connection, TableNames tables, Scope scope, String slot) throws SQLException {
+        Hosting hosting = Jdbc.first(connection, Hosting.query(), row -> Hosting.valueOf(row.getString(1)))
+                .orElseThrow();
+        List<String> problems = new ArrayList<>(Server.read(connection).problems(scope, hosting));
+        Role role = Role.read(connection, tables);
+        if (scope == Scope.ALL && Slot.read(connection, slot).isEmpty()) {
+            try {
+                Jdbc.run(connection, TRY_SLOT);
+            } catch (SQLException refused) {
+                if (!"42501".equals(refused.getSQLState())) {
+                    throw refused;
+                }
+                problems.add("role %s may not make a replication slot (%s); %s"
+                        .formatted(
+                                TableNames.quoted(role.name()),
+                                String.valueOf(refused.getMessage())
+                                        .lines()
+                                        .findFirst()
+                                        .orElse(""),
+                                hosting.allowReplication(role.name())));
+            }
+        }
+        problems.addAll(role.problems(scope, tables));
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
         }

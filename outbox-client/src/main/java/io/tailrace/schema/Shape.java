@@ -51,15 +51,14 @@ final class Shape {
         return scope == Scope.ALL ? "shape_all.tsv" : "shape_inbox.tsv";
     }
 
-    /** As it stands. Changes search_path for the time of the call: names are printed in full only outside of it. */
+    /** As it stands. Leaves the settings of the connection as they were. */
     static Shape read(Connection connection, TableNames tables) throws SQLException {
-        String before = Jdbc.first(
-                        connection, "SELECT pg_catalog.current_setting('search_path')", row -> row.getString(1))
-                .orElseThrow();
-        String set = "SELECT pg_catalog.set_config('search_path', ?, false)";
-        Jdbc.list(connection, set, row -> true, "pg_catalog");
-        try {
-            Map<Aspect, String> definitions = new TreeMap<>();
+        Map<Aspect, String> definitions = new TreeMap<>();
+        Jdbc.Work read = () -> {
+            // Names are printed in full only outside of the search_path.
+            Jdbc.run(
+                    connection,
+                    "SAVEPOINT tailrace_shape; SET LOCAL search_path = pg_catalog; SET LOCAL quote_all_identifiers = off; SET LOCAL standard_conforming_strings = on");
             Jdbc.list(
                     connection,
                     Template.resource("shape.sql"),
@@ -68,10 +67,14 @@ final class Shape {
                     tables.outbox(),
                     tables.internalCommand(),
                     tables.schema());
-            return new Shape(definitions);
-        } finally {
-            Jdbc.list(connection, set, row -> true, before);
+            Jdbc.run(connection, "ROLLBACK TO tailrace_shape; RELEASE tailrace_shape");
+        };
+        if (connection.getAutoCommit()) {
+            Jdbc.transaction(connection, read);
+        } else {
+            read.run();
         }
+        return new Shape(definitions);
     }
 
     Map<Aspect, String> definitions() {

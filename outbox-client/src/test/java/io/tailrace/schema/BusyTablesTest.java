@@ -47,6 +47,24 @@ class BusyTablesTest {
         assertThat(Database.differences(stack)).isEmpty();
     }
 
+    @Test
+    void anotherMigrationAndATransactionThatDelaysTheSlotAreNamed(Stack stack) throws Exception {
+        Ownership owner = Database.ownership(stack);
+        try (Connection holder = stack.connect();
+                Connection connection = stack.connect()) {
+            Jdbc.run(
+                    holder,
+                    "SET application_name = 'forgotten'; SELECT pg_advisory_lock(hashtextextended('tailrace migrate tailrace', 0))");
+            assertThatThrownBy(() -> migrator(connection, owner, 1, new ArrayList<>(), () -> {}))
+                    .hasMessageContaining("forgotten) runs another migration");
+            holder.setAutoCommit(false);
+            Jdbc.run(holder, "SELECT pg_advisory_unlock_all(), pg_current_xact_id()");
+            assertThatThrownBy(() -> migrator(connection, owner, 1, new ArrayList<>(), () -> {}))
+                    .hasMessageContainingAll(
+                            "creating the slot", "forgotten) has a transaction open", "pg_terminate_backend");
+        }
+    }
+
     private static MigrationReport migrator(
             Connection connection, Ownership owner, int tries, List<String> told, Jdbc.Work then) throws SQLException {
         return new Migrator(connection, TableNames.DEFAULT, Scope.ALL, owner, tries, line -> {

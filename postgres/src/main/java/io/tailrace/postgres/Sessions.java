@@ -1,16 +1,25 @@
 package io.tailrace.postgres;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.failure.Hosting;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
+import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Opens the sessions of one source for one purpose. Each login reads secret files again. Immutable. */
@@ -55,14 +64,108 @@ public final class Sessions {
 
     /** For replication commands, which take no parameters and no extended protocol. */
     public Sessions replication() {
-        return with("replication", "database")
-                .with("preferQueryMode", "simple")
-                .with("assumeMinServerVersion", "15")
-                .with("options", "-c lock_timeout=0 -c statement_timeout=0");
+        return with("replication", "database").with("preferQueryMode", "simple").with("assumeMinServerVersion", "15");
     }
 
-    /** A new session in autocommit mode. */
+    /**
+     * A new session in autocommit mode, with the {@link SessionSettings}. Only the engine may keep state in it: the others may be behind a
+     * pooler, and use {@code SET LOCAL} and {@link AdvisoryLocks}.
+     *
+     * @throws ConnectFailure when the login fails
+     */
     public Connection open() throws SQLException {
+        BaseConnection connection = login();
+        try {
+            return prepare(connection);
+        } catch (SQLException | RuntimeException failed) {
+            connection.close();
+            throw failed;
+        }
+    }
+
+    /** @throws StartRefused when a configured certificate or key file cannot be read */
+    public void checkFiles() {
+        List<String> unreadable = unreadableFiles();
+        if (!unreadable.isEmpty()) {
+            throw new StartRefused(unreadable);
+        }
+    }
+
+    /** One line for each configured certificate or key file that cannot be read. The driver would skip some of them in silence. */
+    private List<String> unreadableFiles() {
+        Map<String, String> login = loginProperties();
+        return Stream.of("sslrootcert", "sslcert", "sslkey")
+                .filter(key -> login.containsKey(key) && !Files.isReadable(Path.of(login.get(key))))
+                .map(key -> "source.%s names the file %s, which cannot be read".formatted(key, login.get(key)))
+                .toList();
+    }
+
+    private Connection prepare(BaseConnection connection) throws SQLException {
+        // A pooler announces a process id of its own at the login.
+        boolean proxied = !fixed.containsKey("replication") && serverProcess(connection) != connection.getBackendPID();
+        if (proxied && purpose != Purpose.ENGINE) {
+            if (!source.properties().containsKey("prepareThreshold")) {
+                // Not every pooler keeps track of prepared statements.
+                connection.setPrepareThreshold(0);
+            }
+            boolean standby = ask(connection, "SELECT pg_catalog.pg_is_in_recovery()::text")
+                    .equals("true");
+            return PooledSession.wrap(connection, SessionSettings.ofTransaction(purpose, standby), this);
+        }
+        if (proxied) {
+            requireOwnProcess(connection);
+        }
+        SessionSettings.apply(connection, purpose);
+        return connection;
+    }
+
+    /** The engine's lease is a session lock. A proxy that gives each client its own server process is fine. */
+    private void requireOwnProcess(Connection connection) throws SQLException {
+        try (Connection other = login()) {
+            int first = serverProcess(connection);
+            if (serverProcess(other) == first
+                    || serverProcess(connection) != first
+                    || serverProcess(connection) != first) {
+                throw ConnectFailure.pooler(source, "its clients share server sessions (transaction mode)");
+            }
+        }
+    }
+
+    private static int serverProcess(Connection connection) throws SQLException {
+        return Integer.parseInt(ask(connection, "SELECT pg_catalog.pg_backend_pid()"));
+    }
+
+    /** One value, from a connection that may still have the role's defaults. */
+    private static String ask(Connection connection, String query) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(
+                    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = 0; " + query + "; COMMIT");
+            statement.getMoreResults();
+            statement.getMoreResults();
+            ResultSet row = statement.getResultSet();
+            row.next();
+            return row.getString(1);
+        }
+    }
+
+    private ConnectFailure explain(SQLException error, String user) throws SQLException {
+        if (fixed.containsKey("replication") && "42501".equals(error.getSQLState())) {
+            try (Connection plain = of(source, purpose).login()) {
+                return ConnectFailure.refused(
+                        source,
+                        user,
+                        error,
+                        Hosting.valueOf(ask(plain, Hosting.query())).allowReplication(user));
+            }
+        }
+        return ConnectFailure.of(source, user, error);
+    }
+
+    private BaseConnection login() throws SQLException {
+        List<String> unreadable = unreadableFiles();
+        if (!unreadable.isEmpty()) {
+            throw ConnectFailure.unusable(source, String.join("; ", unreadable));
+        }
         Properties properties = new Properties();
         properties.setProperty("connectTimeout", Integer.toString(purpose.loginTimeoutSeconds));
         // With it the driver connects on a thread of its own, and the wait can be interrupted.
@@ -73,7 +176,9 @@ public final class Sessions {
         try {
             // Not DriverManager: an application may have registered another driver for these URLs.
             Connection connection = new Driver().connect(source.jdbcUrl(), properties);
-            return Objects.requireNonNull(connection);
+            return (BaseConnection) Objects.requireNonNull(connection);
+        } catch (SQLException failed) {
+            throw explain(failed, properties.getProperty("user", ""));
         } catch (RuntimeException interrupted) {
             throw new SQLException("no connection: " + interrupted.getMessage(), "08001", interrupted);
         }
@@ -100,6 +205,9 @@ public final class Sessions {
         source.properties().forEach((name, value) -> login.put(name, value.current()));
         // An empty value would keep the driver from its default, such as the password file.
         login.values().removeIf(String::isEmpty);
+        if (login.remove("sslrootcert", "system")) {
+            login.put("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
+        }
         return login;
     }
 

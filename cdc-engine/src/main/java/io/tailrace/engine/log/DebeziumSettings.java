@@ -6,6 +6,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.Source;
 import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionSettings;
 import io.tailrace.postgres.Sessions;
 import java.util.Properties;
 import java.util.Set;
@@ -70,6 +71,10 @@ public final class DebeziumSettings {
         settings.setProperty("database.hostname", source.host());
         settings.setProperty("database.port", Integer.toString(source.port()));
         settings.setProperty("database.dbname", source.database());
+        // Doubled semicolons keep Debezium from splitting the text.
+        settings.setProperty(
+                "database.initial.statements",
+                SessionSettings.ofSession(Purpose.ENGINE).replace(";", ";;"));
         Sessions.of(source, Purpose.ENGINE)
                 .loginProperties()
                 .forEach((name, value) ->

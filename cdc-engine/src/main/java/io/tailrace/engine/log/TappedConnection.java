@@ -8,6 +8,8 @@ import io.debezium.connector.postgresql.spi.SlotCreationResult;
 import io.debezium.jdbc.JdbcConnection;
 import io.tailrace.engine.source.Position;
 import io.tailrace.engine.source.StreamedSlot;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionSettings;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -39,6 +41,8 @@ final class TappedConnection implements ReplicationConnection {
     @Override
     public ReplicationStream startStreaming(Lsn offset, WalPositionLocator walPosition)
             throws SQLException, InterruptedException {
+        // The server writes the values of the stream with the settings of this session.
+        SessionSettings.apply(((JdbcConnection) debezium).connection(), Purpose.ENGINE);
         // Debezium makes a slot that it does not find, but only now. So the slot is looked at afterwards.
         debezium.initConnection();
         StreamedSlot.verify(((JdbcConnection) debezium).connection(), from);

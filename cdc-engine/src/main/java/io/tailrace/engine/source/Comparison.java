@@ -68,15 +68,6 @@ public final class Comparison implements AutoCloseable {
         Connection connection = connections.patient("tailrace-recover-" + expected.slotName());
         boolean opened = false;
         try (Statement statement = connection.createStatement()) {
-            for (String name : List.of(
-                    "statement_timeout",
-                    "lock_timeout",
-                    "idle_in_transaction_session_timeout",
-                    "idle_session_timeout",
-                    "transaction_timeout")) {
-                // The last came with PostgreSQL 17.
-                statement.execute("SELECT set_config(name, '0', false) FROM pg_settings WHERE name = '" + name + "'");
-            }
             // A policy that hides rows would make them look as if nobody had written them: then an error, please.
             statement.execute("SET row_security = off");
             statement.execute(RawWords.table("tailrace_raw_event"));

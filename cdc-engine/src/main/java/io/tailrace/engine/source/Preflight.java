@@ -88,8 +88,10 @@ public record Preflight(
             problems.add(new Problem("The database is in recovery: it is a standby, or it is still starting", true));
         }
         if (!facts.walLevel().equals("logical")) {
-            problems.add(refusal("wal_level is " + facts.walLevel()
-                    + ". Set wal_level = logical in postgresql.conf and restart the server"));
+            problems.add(
+                    refusal(
+                            "wal_level is " + facts.walLevel()
+                                    + ". Set wal_level = logical in postgresql.conf and restart the server; on a managed service, tailrace db migrate names the setting"));
         }
         if (facts.walSenderTimeoutMs() <= 0) {
             problems.add(

@@ -9,10 +9,12 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.intake.KeyQueues;
 import io.tailrace.executor.metric.ExecutorMetrics;
+import io.tailrace.postgres.ConnectFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,8 @@ public final class SourceGate implements AutoCloseable {
     private static final Duration FIRST_PROBE = Duration.ofMillis(100);
 
     private static final Duration SLOWEST_PROBE = Duration.ofSeconds(2);
+
+    private static final Duration LOGIN_CHECK = Duration.ofSeconds(5);
 
     private static final String READ_ONLY = "25006";
 
@@ -67,6 +71,8 @@ public final class SourceGate implements AutoCloseable {
      * @throws StartRefused when it answers and cannot be worked on as it is
      */
     public void open() {
+        var unused = prober.scheduleWithFixedDelay(
+                this::checkLogin, LOGIN_CHECK.toMillis(), LOGIN_CHECK.toMillis(), TimeUnit.MILLISECONDS);
         try {
             List<String> problems = ask();
             if (!problems.isEmpty()) {
@@ -81,7 +87,7 @@ public final class SourceGate implements AutoCloseable {
 
     /** A connection could not be had. */
     void suspect(SQLException cause) {
-        if (become(State.WAITING, "the database is down: " + OneLine.whole(String.valueOf(cause.getMessage())))) {
+        if (become(State.WAITING, describe(cause))) {
             probeAfter(FIRST_PROBE);
         }
     }
@@ -110,6 +116,24 @@ public final class SourceGate implements AutoCloseable {
             suspect(refusal);
             return true;
         }
+    }
+
+    /** An idle executor would otherwise stay ready after its login was revoked. */
+    private void checkLogin() {
+        try {
+            if (health().isReady()) {
+                pool.getConnection().close();
+            }
+        } catch (SQLException failed) {
+            ConnectFailure.in(failed).filter(ConnectFailure::needsOperator).ifPresent(this::suspect);
+        }
+    }
+
+    /** The pool's own error only says that it has no connection. */
+    private static String describe(SQLException error) {
+        Optional<ConnectFailure> login = ConnectFailure.in(error);
+        String words = OneLine.whole(String.valueOf((login.isPresent() ? login.get() : error).getMessage()));
+        return login.filter(ConnectFailure::needsOperator).isPresent() ? words : "the database is down: " + words;
     }
 
     /** After a switch-over the name leads to another server, and connections that were kept to the old one. */
@@ -154,6 +178,12 @@ public final class SourceGate implements AutoCloseable {
                 probeAfter(SLOWEST_PROBE);
             }
         } catch (SQLException | RuntimeException stillDown) {
+            ConnectFailure.in(stillDown).ifPresent(failure -> {
+                if (failure.needsOperator() && !describe(failure).equals(health().detail())) {
+                    LOG.warn("The database refuses the executor: source={} {}", source, describe(failure));
+                }
+                become(State.WAITING, describe(failure));
+            });
             Duration next = wait.multipliedBy(2);
             probeAfter(next.compareTo(SLOWEST_PROBE) > 0 ? SLOWEST_PROBE : next);
         }

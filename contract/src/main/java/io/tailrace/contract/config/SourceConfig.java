@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.name.TableNames;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -10,7 +11,7 @@ import java.util.regex.Pattern;
  *
  * @param name the database, unless another one is given: slot, publication, {@code ce_source}, groups and transactional ids are named
  *     after it
- * @param host a direct address: a replication connection cannot go through a pooler
+ * @param host for the engine a direct address; the other parts may use a pooler
  * @param port 1 to 65535
  * @param database its name
  * @param user needs LOGIN and REPLICATION for the engine, and the tables for the executor
@@ -70,6 +71,22 @@ public record SourceConfig(
     public SourceConfig(
             String host, int port, String database, String user, Secret password, String sslMode, TableNames tables) {
         this(database, host, port, database, user, password, sslMode, tables);
+    }
+
+    /** With the values that its secret files hold now, as the next login uses them. */
+    public SourceConfig current() {
+        Map<String, Secret> now = new HashMap<>(properties);
+        now.replaceAll((property, value) -> Secret.of(value.current()));
+        return new SourceConfig(
+                name,
+                host,
+                port,
+                database,
+                now.getOrDefault("user", Secret.of(user)).reveal(),
+                Secret.of(password.current()),
+                sslMode,
+                tables,
+                now);
     }
 
     /** Whether both name the same tables of the same database, as far as the two texts tell. */

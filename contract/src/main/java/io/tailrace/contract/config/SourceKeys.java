@@ -35,7 +35,7 @@ final class SourceKeys {
         host = Key.of(
                         section + ".host",
                         Addresses.DATABASE_HOST,
-                        "PostgreSQL server. A direct address: a replication connection cannot go through a pooler.")
+                        "PostgreSQL server. The engine needs a direct address; the other parts may use a pooler.")
                 .byDefault("localhost");
         port = Key.of(section + ".port", ValueType.NUMBER, "Port of the PostgreSQL server.")
                 .between(1, 65_535)

@@ -77,7 +77,7 @@ final class SourceReader {
                 database.get(),
                 user.get(),
                 section.secret("password", password.get()),
-                sslMode.get(),
+                sslMode(sslMode.get(), properties),
                 tables.get(),
                 properties));
     }
@@ -100,5 +100,24 @@ final class SourceReader {
             }
         }
         return properties;
+    }
+
+    /** As in libpq, {@code require} with an authority verifies it. The driver alone would ignore the authority. */
+    private static String sslMode(String mode, Map<String, Secret> properties) {
+        Secret authority = properties.get("sslrootcert");
+        if (authority == null || mode.equals("disable")) {
+            return mode;
+        }
+        if (mode.equals("allow") || mode.equals("prefer")) {
+            throw new IllegalArgumentException(
+                    "sslrootcert has no effect with sslmode " + mode + ": set sslmode to verify-full or verify-ca");
+        }
+        boolean system = authority.reveal().equals("system");
+        if (system && properties.containsKey("sslkey")) {
+            throw new IllegalArgumentException(
+                    "sslrootcert: system cannot be combined with sslkey: name the authority's PEM file");
+        }
+        // Anyone can get a certificate from a public authority, so only its name proves something.
+        return system ? "verify-full" : mode.equals("require") ? "verify-ca" : mode;
     }
 }

@@ -1,9 +1,8 @@
 package io.tailrace.operations.sweep;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.AdvisoryLocks;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,10 +14,6 @@ import java.util.Optional;
 public final class CleanUpTurn {
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
-
-    private static final String TAKE = "SELECT pg_try_advisory_lock(hashtextextended(?, 0))";
-
-    private static final String GIVE_BACK = "SELECT pg_advisory_unlock(hashtextextended(?, 0))";
 
     private final String name;
 
@@ -41,7 +36,7 @@ public final class CleanUpTurn {
     public <T> Optional<T> in(Connection connection, Duration patience, Waiting waiting, Work<T> work)
             throws SQLException {
         long deadline = System.nanoTime() + patience.toNanos();
-        while (!isTrue(connection, TAKE)) {
+        while (!AdvisoryLocks.tryLock(connection, name)) {
             if (System.nanoTime() - deadline > 0 || !waiting.forTime(LOOK_AGAIN)) {
                 return Optional.empty();
             }
@@ -51,23 +46,14 @@ public final class CleanUpTurn {
             result = work.done();
         } catch (SQLException | RuntimeException failed) {
             try {
-                isTrue(connection, GIVE_BACK);
+                AdvisoryLocks.unlock(connection, name);
             } catch (SQLException lost) {
                 // The session has ended, and the turn with it.
                 failed.addSuppressed(lost);
             }
             throw failed;
         }
-        isTrue(connection, GIVE_BACK);
+        AdvisoryLocks.unlock(connection, name);
         return Optional.of(result);
-    }
-
-    private boolean isTrue(Connection connection, String question) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(question)) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
     }
 }

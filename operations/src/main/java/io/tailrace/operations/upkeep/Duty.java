@@ -1,13 +1,11 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.postgres.AdvisoryLocks;
 import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +19,6 @@ final class Duty implements AutoCloseable {
 
     /** Beyond the longest silence between two passes. */
     private static final Duration MARGIN = Duration.ofMinutes(5);
-
-    private static final String STATEMENT_TIMEOUT = "30s";
-
-    private static final String LOCK = "SELECT pg_try_advisory_lock(hashtextextended(?, 0))";
 
     private final SourceConfig source;
     private final Duration silence;
@@ -82,19 +76,8 @@ final class Duty implements AutoCloseable {
     }
 
     private boolean lock(Connection connection) throws SQLException {
-        try (Statement settings = connection.createStatement()) {
-            settings.execute("SET statement_timeout = '" + STATEMENT_TIMEOUT + "'");
-            settings.execute("SET idle_session_timeout = " + silence.toMillis());
-            // A walk begins at the first page, and a row that a policy hides must not be taken for one that is not
-            // there.
-            settings.execute("SET synchronize_seqscans = off");
-            settings.execute("SET row_security = off");
-        }
-        try (PreparedStatement statement = connection.prepareStatement(LOCK)) {
-            statement.setString(1, "tailrace upkeep of " + source.tables().schema());
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
+        AdvisoryLocks.expireAfter(connection, silence);
+        return AdvisoryLocks.tryLock(
+                connection, "tailrace upkeep of " + source.tables().schema());
     }
 }

@@ -1,0 +1,63 @@
+package io.tailrace.contract.failure;
+
+import io.tailrace.contract.name.TableNames;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Who runs a PostgreSQL server, guessed from its roles. Only chooses the advice: what is allowed is asked of the server. */
+public enum Hosting {
+    AMAZON(
+            "rds_replication",
+            "run GRANT rds_replication TO %s as the master user",
+            "set rds.logical_replication = 1 in the parameter group (Aurora: the cluster's) and reboot the writer"),
+    ALLOYDB(
+            "alloydbsuperuser",
+            "run ALTER ROLE %s REPLICATION as a member of alloydbsuperuser",
+            "set the database flag alloydb.logical_decoding to on"),
+    CLOUD_SQL(
+            "cloudsqlsuperuser",
+            "run ALTER ROLE %s REPLICATION as a member of cloudsqlsuperuser",
+            "set the database flag cloudsql.logical_decoding to on"),
+    AZURE(
+            "azure_pg_admin",
+            "run ALTER ROLE %s REPLICATION as the server's administrator",
+            "set the server parameter wal_level to logical in Azure and restart the server"),
+    NEON(
+            "neon_superuser",
+            "in place of %s use a role created with Neon's console, CLI or API",
+            "enable logical replication in the settings of the Neon project"),
+    SUPABASE(
+            "supabase_admin",
+            "run ALTER ROLE %s REPLICATION as postgres, or connect as postgres",
+            "restore Supabase's default, wal_level = logical"),
+    OTHER("", "run ALTER ROLE %s REPLICATION", "run ALTER SYSTEM SET wal_level = 'logical' and restart the server");
+
+    private final String markerRole;
+    private final String allowReplication;
+    private final String enableDecoding;
+
+    Hosting(String markerRole, String allowReplication, String enableDecoding) {
+        this.markerRole = markerRole;
+        this.allowReplication = allowReplication;
+        this.enableDecoding = enableDecoding;
+    }
+
+    /** A query that returns the name of one constant. */
+    public static String query() {
+        return Stream.of(values())
+                .filter(hosting -> hosting != OTHER)
+                .map(hosting ->
+                        "WHEN pg_catalog.to_regrole('%s') IS NOT NULL THEN '%s'".formatted(hosting.markerRole, hosting))
+                .collect(Collectors.joining(" ", "SELECT CASE ", " ELSE 'OTHER' END"));
+    }
+
+    /** How a role gets the right to replicate. */
+    public String allowReplication(String role) {
+        return allowReplication.formatted(TableNames.quoted(role));
+    }
+
+    /** How {@code wal_level} becomes {@code logical}. */
+    public String enableDecoding() {
+        return enableDecoding;
+    }
+}

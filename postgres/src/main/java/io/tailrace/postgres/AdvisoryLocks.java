@@ -1,0 +1,64 @@
+package io.tailrace.postgres;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Advisory locks that span the transactions of a session and end with it. Behind a pooler they are transaction locks of a second
+ * connection, on the same keys, so both forms exclude each other. That transaction has no id and no snapshot: vacuum is not held back.
+ */
+public final class AdvisoryLocks {
+
+    private static final String RELEASE_LAST = "ROLLBACK TO tailrace_lock; RELEASE tailrace_lock";
+
+    private AdvisoryLocks() {}
+
+    /** Has the server end the locks when the session is idle for so long. Call it before the first lock. */
+    public static void expireAfter(Connection session, Duration idle) throws SQLException {
+        Optional<PooledSession> pooled = PooledSession.of(session);
+        if (pooled.isPresent()) {
+            SessionSettings.run(
+                    pooled.get().lockHolder(), "SET LOCAL idle_in_transaction_session_timeout = " + idle.toMillis());
+        } else {
+            SessionSettings.run(session, "SET idle_session_timeout = " + idle.toMillis());
+        }
+    }
+
+    /** Takes a lock unless another session has it. */
+    public static boolean tryLock(Connection session, String name) throws SQLException {
+        Optional<PooledSession> pooled = PooledSession.of(session);
+        if (pooled.isEmpty()) {
+            return call(session, "pg_try_advisory_lock", name);
+        }
+        Connection holder = pooled.get().lockHolder();
+        SessionSettings.run(holder, "SAVEPOINT tailrace_lock");
+        boolean taken = call(holder, "pg_try_advisory_xact_lock", name);
+        // A query keeps its snapshot until the next statement. SET takes none.
+        SessionSettings.run(holder, taken ? "SET LOCAL lock_timeout = 0" : RELEASE_LAST);
+        return taken;
+    }
+
+    /** Releases a lock, which must be the one taken last. */
+    public static void unlock(Connection session, String name) throws SQLException {
+        Optional<PooledSession> pooled = PooledSession.of(session);
+        if (pooled.isPresent()) {
+            SessionSettings.run(pooled.get().lockHolder(), RELEASE_LAST);
+        } else {
+            call(session, "pg_advisory_unlock", name);
+        }
+    }
+
+    private static boolean call(Connection connection, String function, String name) throws SQLException {
+        try (PreparedStatement statement =
+                connection.prepareStatement("SELECT " + function + "(hashtextextended(?, 0))")) {
+            statement.setString(1, name);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next() && row.getBoolean(1);
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.tailrace.postgres;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The server settings that Tailrace's sessions override, whatever server, database and role say. Any role may set them. The driver
+ * itself sends {@code client_encoding}, {@code DateStyle} and {@code TimeZone}.
+ */
+public final class SessionSettings {
+
+    private static final List<String> ALWAYS = List.of(
+            // How values are written and statements are read.
+            "bytea_output=hex",
+            "extra_float_digits=3",
+            "IntervalStyle=postgres",
+            "array_nulls=on",
+            "backslash_quote=safe_encoding",
+            "standard_conforming_strings=on",
+            "transform_null_equals=off",
+            "quote_all_identifiers=off",
+            // Transactions. Each part sets the limits that it needs.
+            "default_transaction_isolation=read committed",
+            "default_transaction_deferrable=off",
+            "lock_timeout=0",
+            "idle_in_transaction_session_timeout=0",
+            "idle_session_timeout=0",
+            // Errors are expected results, and must not quote payloads.
+            "exit_on_error=off",
+            "client_min_messages=notice",
+            "log_parameter_max_length_on_error=0");
+
+    /** Handlers keep the application's planner settings, and do not write into a database that was made read-only. */
+    private static final List<String> WITHOUT_HANDLERS = List.of(
+            "default_transaction_read_only=off",
+            "default_table_access_method=heap",
+            "jit=off",
+            "enable_indexscan=on",
+            // Clean-up walks a table by page ranges, from its first page.
+            "enable_tidscan=on",
+            "synchronize_seqscans=off");
+
+    private SessionSettings() {}
+
+    /** Statements, separated by semicolons, for a session that has its server process to itself. */
+    public static String ofSession(Purpose purpose) {
+        // With the default isolation the first query could wait for a serializable snapshot.
+        return "BEGIN ISOLATION LEVEL READ COMMITTED; " + statements(purpose, false) + "; COMMIT";
+    }
+
+    /** Applies {@link #ofSession}. */
+    public static void apply(Connection session, Purpose purpose) throws SQLException {
+        run(session, ofSession(purpose));
+    }
+
+    /** The first statements of each transaction behind a pooler. The defaults for transactions come too late there. */
+    static String ofTransaction(Purpose purpose, boolean standby) {
+        return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"
+                + (purpose == Purpose.WORKER || standby ? "; " : ", READ WRITE; ") + statements(purpose, true);
+    }
+
+    static void run(Connection session, String sql) throws SQLException {
+        try (Statement statement = session.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static String statements(Purpose purpose, boolean local) {
+        List<String> settings = new ArrayList<>(ALWAYS);
+        List<String> calls = new ArrayList<>();
+        // Unknown before PostgreSQL 17.
+        calls.add(setIf("transaction_timeout", "IS NOT NULL", "'0'", local));
+        // Kafka is told of commits, so a crash must not undo them. A stronger level stays.
+        calls.add(setIf("synchronous_commit", "= 'off'", "'local'", local));
+        if (purpose != Purpose.WORKER) {
+            settings.addAll(WITHOUT_HANDLERS);
+            // Off makes a row that a policy hides an error. The upkeep must not take it for deleted.
+            settings.add("row_security=" + (purpose == Purpose.UPKEEP ? "off" : "on"));
+            // The catalog comes first unless the path names it later. The rest stays for the user's triggers.
+            calls.add(setIf(
+                    "search_path",
+                    "LIKE '%pg_catalog%'",
+                    "'pg_catalog, ' || pg_catalog.current_setting('search_path')",
+                    local));
+        }
+        settings.forEach(
+                setting -> calls.add("pg_catalog.set_config('%s', %s)".formatted(setting.replace("=", "', '"), local)));
+        String limit = purpose == Purpose.UPKEEP || purpose == Purpose.OPERATOR ? "'30s'" : "0";
+        return (local ? "SET LOCAL" : "SET") + " statement_timeout = " + limit + "; SELECT " + String.join(", ", calls);
+    }
+
+    private static String setIf(String name, String condition, String value, boolean local) {
+        return "CASE WHEN pg_catalog.current_setting('%1$s', true) %2$s THEN pg_catalog.set_config('%1$s', %3$s, %4$s) END"
+                .formatted(name, condition, value, local);
+    }
+}
