@@ -21,7 +21,7 @@ topics:
 
 router:
   # Set for each router; the other services have none.
-  instance-id: ${TAILRACE_INSTANCE_ID:-router-1}
+  instance-id: ${TAILRACE_INSTANCE_ID:-tailrace-1}
   state-directory: /var/lib/tailrace
 
 executor:

@@ -28,6 +28,9 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
 
     private static final String FREE = "1f";
 
+    /** Separates the note from an optional hash of the topic id. */
+    public static final String TOPIC_TAG = "@";
+
     private static final int BITS = 7;
     private static final int MASK = 0x7F;
 
@@ -90,8 +93,10 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
             return none(offset);
         }
         try {
-            byte[] decoded =
-                    Base64.getUrlDecoder().decode(text.substring(OWNED.length()).getBytes(StandardCharsets.US_ASCII));
+            byte[] decoded = Base64.getUrlDecoder()
+                    .decode(text.split(TOPIC_TAG, 2)[0]
+                            .substring(OWNED.length())
+                            .getBytes(StandardCharsets.US_ASCII));
             List<Long> numbers = numbers(ByteBuffer.wrap(decoded), offset);
             return numbers.isEmpty()
                     ? none(offset).owned(owned)

@@ -2,7 +2,6 @@ package io.tailrace.broker;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -22,9 +20,6 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
@@ -54,9 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class GroupBeginning {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupBeginning.class);
-
-    /** For open transactions on the operations topic to end. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private static final String BEGINNING = "beginning";
     private static final String BEGUN = "begun";
@@ -162,7 +154,7 @@ public final class GroupBeginning {
                 .filter(topics::contains)
                 .toList();
         List<String> lost = standing(begun, committed).stream()
-                .filter(each -> !isInRange(each))
+                .filter(each -> each.offset().isPresent() && !isInRange(each))
                 .map(each -> each.partition().topic())
                 .toList();
         return begun.stream().filter(topic -> !lost.contains(topic)).toList();
@@ -174,17 +166,16 @@ public final class GroupBeginning {
      */
     public static Set<String> of(String topic, KafkaConfig kafka, String operationsTopic) {
         String end = "/" + topic;
-        return new CompactedTopic(kafka, operationsTopic)
-                .read(PATIENCE, live -> Optional.of(live.key())).keySet().stream()
-                        .map(Bytes::utf8)
-                        .filter(key -> key.startsWith(REMEMBERED) && key.endsWith(end))
-                        .map(key -> key.substring(REMEMBERED.length(), key.length() - end.length()))
+        return new OperationsTopic(kafka, operationsTopic)
+                .read(REMEMBERED).keySet().stream()
+                        .filter(key -> key.endsWith(end))
+                        .map(key -> key.substring(0, key.length() - end.length()))
                         .collect(Collectors.toSet());
     }
 
     /** Whether the group has begun with a topic, or is about to. */
     public boolean hasBegun(String topic) {
-        return remembered(List.of(topic)).containsKey(topic)
+        return remembered().containsKey(topic)
                 || committed().keySet().stream().anyMatch(each -> each.topic().equals(topic));
     }
 
@@ -225,7 +216,10 @@ public final class GroupBeginning {
      */
     public List<TopicPartition> ensure(List<String> topics, OffsetSpec first) {
         // In this order: whoever has begun since the first look has committed what the second one finds.
-        Map<String, String> memory = remembered(topics);
+        Map<String, String> memory = remembered();
+        if (!memory.isEmpty()) {
+            checkpoint().restore(admin);
+        }
         Map<TopicPartition, OffsetAndMetadata> committed = committed();
         List<String> fresh = new ArrayList<>();
         List<String> begun = new ArrayList<>();
@@ -265,10 +259,17 @@ public final class GroupBeginning {
         remember(topics, BEGUN);
         boolean atTheEarliest = wanted instanceof OffsetSpec.EarliestSpec;
         LOG.info(
-                "Group begins {}: group={} topics={}",
+                "Group begins {}: group={} topics={} existingOffsetsToRead={}",
                 atTheEarliest ? "at the earliest records" : "behind the earliest records",
                 group,
-                topics);
+                topics,
+                without.stream()
+                        .mapToLong(each -> Math.max(
+                                0,
+                                each.latest()
+                                        - Objects.requireNonNull(first.get(each.partition()))
+                                                .offset()))
+                        .sum());
         return first.entrySet().stream()
                 .filter(each -> atTheEarliest && each.getValue().offset() > 0)
                 .map(Map.Entry::getKey)
@@ -276,6 +277,9 @@ public final class GroupBeginning {
     }
 
     private void verify(List<Standing> standing) {
+        if (!standing.isEmpty() && committed().isEmpty()) {
+            throw new StartRefused(allLost());
+        }
         List<String> problems = new ArrayList<>();
         for (Standing each : standing) {
             if (!isInRange(each)) {
@@ -285,6 +289,17 @@ public final class GroupBeginning {
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
         }
+    }
+
+    /** One command for all topics of the group, so that the next start is not refused for another topic. */
+    private String allLost() {
+        String topics = new TopicKeeper(admin, kafka.bootstrapServers(), false)
+                .ids(remembered().keySet()).keySet().stream().sorted().collect(Collectors.joining(" --topic "));
+        return ("group %s has begun but has no offsets: they expired (offsets.retention.minutes) or were deleted, and no checkpoint"
+                        + " was written after its last member ended. Stop its members and read all retained records again, including those already"
+                        + " processed: kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-earliest --execute"
+                        + " (to repeat fewer, replace --to-earliest by --to-datetime with a time before the oldest unprocessed record)")
+                .formatted(group, kafka.bootstrapServers(), group, topics);
     }
 
     private String gap(Standing standing, long at) {
@@ -303,7 +318,7 @@ public final class GroupBeginning {
     }
 
     private String lost(Standing standing) {
-        return "group %s has begun but has no offset for %s (it holds %d to %d): its offsets expired or were deleted."
+        return "group %s has begun but has no offset for %s (it holds %d to %d): the offset was deleted, or the partition is new."
                         .formatted(group, standing.partition(), standing.earliest(), standing.latest())
                 + " Where it stood nobody knows. Either read all that is there, and what was read before comes again: %s"
                         .formatted(goOnAt(standing.partition(), standing.earliest()))
@@ -353,45 +368,23 @@ public final class GroupBeginning {
         return offsets;
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> committed() {
-        Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
-        Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
-                .forEach((partition, offset) -> {
-                    // The broker names a partition without an offset by a null.
-                    if (offset != null) {
-                        committed.put(partition, offset);
-                    }
-                });
-        return committed;
+    /** The offsets that the group has now. */
+    public Map<TopicPartition, OffsetAndMetadata> committed() {
+        return checkpoint().committed(admin, false);
     }
 
-    private Map<String, String> remembered(List<String> topics) {
-        Map<Bytes, String> topicOf = topics.stream().collect(Collectors.toMap(this::key, topic -> topic));
-        Map<String, String> states = new HashMap<>();
-        // Notes of what operators did stand there too, in any number.
-        new CompactedTopic(kafka, operationsTopic)
-                .read(PATIENCE, live -> Optional.of(live.value().utf8()).filter(any -> topicOf.containsKey(live.key())))
-                .forEach((key, state) -> states.put(Objects.requireNonNull(topicOf.get(key)), state));
-        return states;
+    private OffsetCheckpoint checkpoint() {
+        return new OffsetCheckpoint(new OperationsTopic(kafka, operationsTopic), group);
     }
 
-    /** Returns when the memory is acknowledged: what follows may rely on it. */
+    private Map<String, String> remembered() {
+        return new OperationsTopic(kafka, operationsTopic).read(REMEMBERED + group + "/");
+    }
+
     private void remember(List<String> topics, String state) {
-        if (topics.isEmpty()) {
-            return;
-        }
-        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(ClientSettings.producer(kafka))) {
-            List<Future<RecordMetadata>> sent = new ArrayList<>();
-            for (String topic : topics) {
-                byte[] value = Bytes.utf8(state).array();
-                sent.add(producer.send(
-                        new ProducerRecord<>(operationsTopic, key(topic).array(), value)));
-            }
-            sent.forEach(Ask::await);
-        }
-    }
-
-    private Bytes key(String topic) {
-        return Bytes.utf8(REMEMBERED + group + "/" + topic);
+        new OperationsTopic(kafka, operationsTopic)
+                .write(
+                        REMEMBERED + group + "/",
+                        topics.stream().collect(Collectors.toMap(topic -> topic, topic -> state)));
     }
 }

@@ -97,22 +97,24 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
 
     /** Dead letters, partitioned by row id. */
     public TopicSpec deadLetters(String x) {
-        return compact(topics.deadLetters(x), config.partitions(), config.maxCarriedBytes());
+        return compact(topics.deadLetters(x), config.partitions(), config.maxCarriedBytes())
+                .growable();
     }
 
     /** Copies of what was delivered. */
     public TopicSpec auditFeed() {
-        return delete(topics.auditFeed(), config.rawRetention().toMillis(), config.maxCarriedBytes());
+        return delete(topics.auditFeed(), config.rawRetention().toMillis(), config.maxCarriedBytes())
+                .growable();
     }
 
     /** Positions of the engines. */
     public TopicSpec positions() {
-        return compact(topics.positions(), 1, config.maxMessageBytes());
+        return compact(topics.positions(), 1, config.maxMessageBytes()).growable();
     }
 
     /** What operators changed. */
     public TopicSpec operations() {
-        return compact(topics.operations(), 1, config.maxMessageBytes());
+        return compact(topics.operations(), 1, config.maxMessageBytes()).growable();
     }
 
     private List<TopicSpec> of(String x) {

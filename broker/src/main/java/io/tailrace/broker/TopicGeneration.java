@@ -4,11 +4,10 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,12 +48,7 @@ public final class TopicGeneration {
             generation++;
             LOG.warn("Topic was deleted and created again: topic={} generation={}", topic, generation);
         }
-        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(ClientSettings.producer(kafka))) {
-            Ask.await(producer.send(new ProducerRecord<>(
-                    operationsTopic,
-                    key.array(),
-                    Bytes.utf8(generation + " " + id).array())));
-        }
+        new OperationsTopic(kafka, operationsTopic).write("generation/", Map.of(topic, generation + " " + id));
         return generation;
     }
 }

@@ -19,6 +19,7 @@ import org.apache.kafka.common.config.TopicConfig;
  * @param cleanup exactly this policy
  * @param retentionMs of a {@link Cleanup#DELETE} topic, at least so many milliseconds; {@link #FOREVER} keeps all
  * @param maxMessageBytes largest batch that the topic takes, at least so many bytes
+ * @param mayGrow whether more partitions are accepted, because no order depends on their count
  */
 public record TopicSpec(
         String name,
@@ -27,7 +28,8 @@ public record TopicSpec(
         int minInsyncReplicas,
         Cleanup cleanup,
         long retentionMs,
-        int maxMessageBytes) {
+        int maxMessageBytes,
+        boolean mayGrow) {
 
     /** Kafka's word for "no limit". */
     public static final long FOREVER = -1;
@@ -65,6 +67,24 @@ public record TopicSpec(
     public TopicSpec {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(cleanup, "cleanup");
+    }
+
+    /** With exactly so many partitions. */
+    public TopicSpec(
+            String name,
+            int partitions,
+            int replication,
+            int minInsyncReplicas,
+            Cleanup cleanup,
+            long retentionMs,
+            int maxMessageBytes) {
+        this(name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, false);
+    }
+
+    /** The same, accepting added partitions. */
+    TopicSpec growable() {
+        return new TopicSpec(
+                name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, true);
     }
 
     /** The same with another partition count. */
@@ -114,7 +134,7 @@ public record TopicSpec(
     /** What is not as it must be, in the order in which one would mend it. */
     List<Mismatch> compare(Found found, String bootstrapServers) {
         List<Mismatch> mismatches = new ArrayList<>();
-        if (found.partitions() != partitions) {
+        if (mayGrow ? found.partitions() < partitions : found.partitions() != partitions) {
             mismatches.add(new Mismatch(
                     name,
                     "partitions",

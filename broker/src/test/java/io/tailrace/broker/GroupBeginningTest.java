@@ -186,6 +186,27 @@ class GroupBeginningTest {
         assertThat(memory()).isEqualTo("begun");
     }
 
+    @Test
+    void checkpointIsRestoredUnlessAMemberJoinedAfterIt() {
+        ensure();
+        OffsetCheckpoint checkpoint = new OffsetCheckpoint(new OperationsTopic(kafka, operations), group);
+        checkpoint.joined("first");
+        standsAt(zero, 4);
+        checkpoint.saveIfEmpty(admin);
+        Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
+        ensure();
+        assertThat(offsets()).containsOnly(Map.entry(zero, 4L), Map.entry(one, 0L));
+
+        checkpoint.joined("second");
+        Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
+        assertThatThrownBy(this::ensure)
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContaining("--topic " + zero.topic() + " --reset-offsets --to-earliest");
+        standsAt(zero, 2);
+        standsAt(one, 0);
+        assertThatCode(this::ensure).doesNotThrowAnyException();
+    }
+
     private List<TopicPartition> ensure() {
         return new GroupBeginning(admin, kafka, operations, group).ensure(List.of(zero.topic()));
     }

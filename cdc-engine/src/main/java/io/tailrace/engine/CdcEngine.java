@@ -163,7 +163,7 @@ public final class CdcEngine implements Part {
 
     @Override
     public Health health() {
-        return state.health();
+        return rehearsal.addResult(state.health());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.ErrorTrail;
@@ -68,6 +69,11 @@ final class Rehearsal {
             });
         }
         return Optional.empty();
+    }
+
+    /** Adds to the health of a standby whether the checks of a takeover have passed. */
+    Health addResult(Health health) {
+        return new Health(health.state(), health.detail(), passed && health.state() == Health.State.STANDBY);
     }
 
     private String run() {

@@ -151,6 +151,7 @@ class TakeoverTest {
                     .started()) {
                 await().atMost(EngineFixture.PATIENCE)
                         .until(() -> standby.engine.health().detail().contains("could not take over"));
+                assertThat(standby.engine.health().isAvailable()).isFalse();
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
             }
             assertThat(holder.engine.health().state()).isEqualTo(Health.State.READY);

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@code /metrics} for Prometheus, {@code /health/live} for whoever restarts the process, {@code /health/ready} for whoever wants to know
- * whether it makes progress: 200 or 503, one line for each part.
+ * whether it makes progress or can take over: 200 or 503, one line for each part.
  */
 final class HttpListener implements AutoCloseable {
 
@@ -68,7 +68,7 @@ final class HttpListener implements AutoCloseable {
             answer(exchange, "/health/live", live ? 200 : 503, () -> lines(parts.get()));
         });
         server.createContext("/health/ready", exchange -> {
-            boolean ready = parts.get().stream().allMatch(part -> part.health().isReady());
+            boolean ready = parts.get().stream().allMatch(part -> part.health().isAvailable());
             answer(exchange, "/health/ready", ready ? 200 : 503, () -> lines(parts.get()));
         });
         server.start();

@@ -121,6 +121,9 @@ final class PartPerSource implements Part {
             }
         });
         String detail = String.join("; ", notReady);
+        if (states.contains(State.STANDBY) && healths.values().stream().allMatch(Health::isAvailable)) {
+            return new Health(State.STANDBY, detail, true);
+        }
         if (states.stream().distinct().count() == 1) {
             return new Health(states.get(0), detail);
         }

@@ -2,6 +2,7 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.TopicCatalog;
@@ -187,6 +188,7 @@ public final class CommandExecutor implements Part {
             opened.close();
         }
         if (worked) {
+            CheckpointWriter.afterStop(config, CheckpointWriter.ofExecutors(config));
             LOG.info("Executor stopped: source={}", config.source().name());
         }
     }
@@ -293,6 +295,7 @@ public final class CommandExecutor implements Part {
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         scrub();
+        opened.add(new CheckpointWriter(config));
         Intake reader = opened.add(new Intake(sets.memberConfig(), feed, rows, metrics));
         reader.start();
         sets.start();

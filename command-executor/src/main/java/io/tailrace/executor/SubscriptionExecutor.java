@@ -4,7 +4,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
-import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -23,6 +24,7 @@ import io.tailrace.executor.hold.Holds;
 import io.tailrace.executor.intake.Feed;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.intake.KeyQueues;
+import io.tailrace.executor.intake.RoutedOffsets;
 import io.tailrace.executor.metric.ExecutorMetrics;
 import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.EventHandling;
@@ -42,14 +44,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicListing;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +69,8 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     /** How long a routed topic may be there before it is read. */
     private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
+
+    private static final String PATTERNS = "patterns/";
 
     private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
 
@@ -90,6 +97,12 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     /** What is read now; its own topic among it. */
     private volatile List<String> topics = List.of();
+
+    /** By routed topic; set before the topic is read. */
+    private final Map<String, String> tags = new ConcurrentHashMap<>();
+
+    /** Whether all topics that existed at the start have offsets. For the thread that follows the topics. */
+    private boolean started;
 
     /**
      * Opens nothing yet.
@@ -253,62 +266,99 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private boolean look(Admin admin) {
         try {
-            SubscribedTopics wanted = SubscribedTopics.of(
-                    subscription.events(), routes.get(), config.topicNames(), config.subscriptionNames());
-            Set<String> there = Ask.await(admin.listTopics().names());
-            // A topic that no route names any more may hold events that are not handled, and get more from a router
-            // that
-            // has not heard of the change yet.
-            List<String> before = topics.isEmpty() ? beginning(admin).goesOnIn(there) : topics;
-            List<String> routed = there.stream()
-                    .filter(topic -> wanted.has(topic) || before.contains(topic))
-                    .filter(topic -> !topic.equals(redelivery))
-                    .sorted()
-                    .toList();
-            List<String> all = new ArrayList<>(routed);
-            all.add(redelivery);
-            if (!all.equals(topics)) {
-                List<String> copies = routed.stream()
-                        .filter(topic -> !before.contains(topic) && wanted.isCopied(topic, before))
-                        .toList();
-                begin(beginning(admin), routed, copies);
-                LOG.info("Subscription {} reads {}", subscription.name(), all);
-                topics = List.copyOf(all);
-                read();
-            }
+            follow(admin);
             return true;
         } catch (KafkaException later) {
             LOG.debug("Topics of {} are looked at later", subscription.name(), later);
-            if (topics.isEmpty()) {
+            if (!started) {
                 become(State.WAITING, "Kafka does not answer: " + later.getMessage());
             }
             return false;
         }
     }
 
-    private GroupBeginning beginning(Admin admin) {
-        String group = feed().group();
-        String operations = config.topicNames().operations();
-        Intake reader;
-        synchronized (this) {
-            reader = intake;
+    private void follow(Admin admin) {
+        SubscribedTopics wanted = topicsOf(subscription.events());
+        Map<String, TopicListing> there = Ask.await(admin.listTopics().namesToListings());
+        RoutedOffsets offsets = offsets(admin);
+        if (topics.isEmpty()) {
+            new OffsetCheckpoint(config, offsets.group()).restore(admin);
         }
-        return (reader == null
-                        ? new GroupBeginning(admin, config.kafka(), operations, group)
-                        : new GroupBeginning(admin, config.kafka(), operations, group, reader::commitFirst))
-                .inTransactions(Intake.inTransactions(config));
+        // A topic that no route names any more may still hold or receive unhandled events.
+        List<String> before = topics.isEmpty() ? offsets.beginning().goesOnIn(there.keySet()) : topics;
+        List<String> routed = there.keySet().stream()
+                .filter(topic -> wanted.has(topic) || before.contains(topic))
+                .filter(topic -> !topic.equals(redelivery))
+                .sorted()
+                .toList();
+        routed.forEach(topic -> tags.put(
+                topic,
+                RoutedOffsets.tag(Objects.requireNonNull(there.get(topic)).topicId())));
+        List<String> all = new ArrayList<>(routed);
+        all.add(redelivery);
+        if (started && all.equals(topics)) {
+            return;
+        }
+        try {
+            List<String> copies = routed.stream()
+                    .filter(topic -> !before.contains(topic) && wanted.isCopied(topic, before))
+                    .toList();
+            begin(offsets, routed, copies);
+        } catch (UnknownMemberIdException othersRun) {
+            // Only a member may commit now: join with the topics that have offsets, and begin the others next time.
+            if (before.contains(redelivery)) {
+                read(before);
+            }
+            return;
+        }
+        LOG.info("Subscription {} reads {}", subscription.name(), all);
+        read(all);
+        started = true;
+        become(State.READY, "");
+    }
+
+    private SubscribedTopics topicsOf(List<String> patterns) {
+        return SubscribedTopics.of(patterns, routes.get(), config.topicNames(), config.subscriptionNames());
+    }
+
+    private synchronized RoutedOffsets offsets(Admin admin) {
+        String group = feed().group();
+        Intake reader = intake;
+        return new RoutedOffsets(
+                config,
+                group,
+                admin,
+                reader == null
+                        ? first -> Ask.await(
+                                admin.alterConsumerGroupOffsets(group, first).all())
+                        : reader::commitFirst);
     }
 
     /** @param copies new topics whose events are in others too, which are read already */
-    private void begin(GroupBeginning beginning, List<String> routed, List<String> copies) {
-        // Its own topic comes last: as long as that is not begun, the others are those of a subscription that has never
-        // run.
-        boolean atTheEnd = subscription.from() == From.LATEST && !beginning.hasBegun(redelivery);
-        if (!copies.isEmpty()) {
-            beginning.ensure(copies, rememberedInTheInbox(config.retention(), clock));
+    private void begin(RoutedOffsets offsets, List<String> routed, List<String> copies) {
+        if (!started) {
+            beginNewPatterns(offsets, routed);
         }
-        beginning.ensure(routed, atTheEnd);
-        beginning.ensure(List.of(redelivery));
+        offsets.ensure(copies, rememberedInTheInbox(config.retention(), clock));
+        offsets.ensure(routed, OffsetSpec.earliest());
+        // Last: until this topic is begun, the subscription counts as new.
+        offsets.beginning().ensure(List.of(redelivery));
+    }
+
+    /** With {@code from: latest}, starts at the end of the topics that no pattern of the previous start leads to. */
+    private void beginNewPatterns(RoutedOffsets offsets, List<String> routed) {
+        OperationsTopic operations =
+                new OperationsTopic(config.kafka(), config.topicNames().operations());
+        String current = String.join("\n", subscription.events());
+        if (subscription.from() == From.LATEST) {
+            // Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped.
+            String previous = offsets.beginning().hasBegun(redelivery)
+                    ? operations.read(PATTERNS).getOrDefault(offsets.group(), current)
+                    : "";
+            SubscribedTopics known = topicsOf(previous.lines().toList());
+            offsets.ensure(routed.stream().filter(topic -> !known.has(topic)).toList(), OffsetSpec.latest());
+        }
+        operations.write(PATTERNS, Map.of(offsets.group(), current));
     }
 
     /** The first record whose event the inbox still knows if it was handled: an older one would be handled again. */
@@ -323,15 +373,15 @@ final class SubscriptionExecutor implements AutoCloseable {
     }
 
     private Feed feed() {
-        return Feed.ofSubscription(config, subscription, () -> topics);
+        return Feed.ofSubscription(config, subscription, () -> topics, tags);
     }
 
-    private synchronized void read() {
+    private synchronized void read(List<String> begun) {
+        topics = List.copyOf(begun);
         if (intake == null && stopping.getCount() > 0) {
             Intake reader = opened.add(new Intake(config, feed(), queues, metrics));
             reader.start();
             intake = reader;
-            own = new Health(State.READY, "");
         }
     }
 

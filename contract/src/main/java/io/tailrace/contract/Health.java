@@ -7,8 +7,9 @@ import java.util.Objects;
  *
  * @param state what it is doing
  * @param detail one line that names the culprit when the state is not {@link State#READY}; empty when there is nothing to say
+ * @param canTakeOver whether it is a standby that has passed the checks of a takeover
  */
-public record Health(State state, String detail) {
+public record Health(State state, String detail, boolean canTakeOver) {
 
     /** What a part is doing. */
     public enum State {
@@ -31,6 +32,16 @@ public record Health(State state, String detail) {
     public Health {
         Objects.requireNonNull(state, "state");
         Objects.requireNonNull(detail, "detail");
+    }
+
+    /** Any state but that of a standby that can take over. */
+    public Health(State state, String detail) {
+        this(state, detail, false);
+    }
+
+    /** Whether a rolling update may stop the previous instance: this one makes progress or can take over. */
+    public boolean isAvailable() {
+        return isReady() || canTakeOver;
     }
 
     /** It makes progress. */

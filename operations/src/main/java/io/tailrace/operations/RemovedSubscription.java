@@ -191,6 +191,7 @@ public final class RemovedSubscription {
         String line = "forgotten: subscription=%s by=%s why=%s".formatted(name, order.by(), order.why());
         return new ProducerRecord<>(
                 topics.operations(),
+                0,
                 Bytes.utf8("forgotten/" + name + "/" + order.id()).array(),
                 Bytes.utf8(OneLine.whole(line)).array());
     }

@@ -124,6 +124,7 @@ final class ReplayRecords {
                 .formatted(what, letter.x(), letter.rowId(), letter.reason(), order.by(), why);
         return new ProducerRecord<>(
                 topics.operations(),
+                0,
                 Bytes.utf8(key).array(),
                 Bytes.utf8(OneLine.whole(line)).array());
     }

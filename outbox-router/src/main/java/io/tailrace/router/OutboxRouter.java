@@ -2,6 +2,7 @@ package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.AddedPartitions;
+import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
@@ -250,7 +251,7 @@ public final class OutboxRouter implements Part {
             firstOffsets.ensure();
             run(admin, routes, firstOffsets);
         } catch (StartRefused refused) {
-            closeDownTo(before);
+            closeDownTo(0);
             state.become(State.FAILED, String.valueOf(refused.getMessage()));
             throw refused;
         } catch (RuntimeException failed) {
@@ -308,6 +309,7 @@ public final class OutboxRouter implements Part {
         RowRules rules = new RowRules(door, limits, redaction(), letterForm());
         Assembly assembly = new Assembly(topics, config.subscriptionNames(), decider, rules, metrics, clock);
         watch(admin);
+        open(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun = topic -> GroupBeginning.of(topic, config.kafka(), topics.operations());
         open(new Trimmer(admin, RouterTopology.trimmed(config), begun, Trimmer.KEPT, clock).start(), Trimmer::close);
         open(

@@ -70,6 +70,6 @@ public final class PositionTopic {
 
     ProducerRecord<byte[], byte[]> record(Position position) {
         return new ProducerRecord<>(
-                topic, slot.getBytes(StandardCharsets.UTF_8), position.text().getBytes(StandardCharsets.UTF_8));
+                topic, 0, slot.getBytes(StandardCharsets.UTF_8), position.text().getBytes(StandardCharsets.UTF_8));
     }
 }

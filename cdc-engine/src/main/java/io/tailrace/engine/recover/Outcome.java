@@ -97,7 +97,7 @@ final class Outcome {
         json.put("epoch", epochs.now());
         String key = "engine-recover/%s/%s".formatted(slot(), UUID.randomUUID());
         return new ProducerRecord<>(
-                topic, key.getBytes(StandardCharsets.UTF_8), json.toString().getBytes(StandardCharsets.UTF_8));
+                topic, 0, key.getBytes(StandardCharsets.UTF_8), json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     Report report() {

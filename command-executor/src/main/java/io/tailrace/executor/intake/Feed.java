@@ -3,6 +3,7 @@ package io.tailrace.executor.intake;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -15,8 +16,10 @@ public final class Feed {
     private final String group;
     private final Supplier<List<String>> topics;
     private final RecordReader reader;
+    private final Map<String, String> tags;
 
-    private Feed(String group, Supplier<List<String>> topics, RecordReader reader) {
+    private Feed(String group, Supplier<List<String>> topics, RecordReader reader, Map<String, String> tags) {
+        this.tags = tags;
         this.group = group;
         this.topics = topics;
         this.reader = reader;
@@ -30,16 +33,23 @@ public final class Feed {
     public static Feed ofCommands(TailraceConfig config, int generation) {
         List<String> topics = Intake.topics(config);
         return new Feed(
-                Intake.group(config), () -> topics, new DueDecoder(config.topicNames(), config.ceSource(), generation));
+                Intake.group(config),
+                () -> topics,
+                new DueDecoder(config.topicNames(), config.ceSource(), generation),
+                Map.of());
     }
 
     /**
      * Events of a subscription, and those of them that are due again.
      *
      * @param topics asked again and again
+     * @param tags live view of the {@linkplain RoutedOffsets#tag tag} of each routed topic
      */
     public static Feed ofSubscription(
-            TailraceConfig config, SubscriptionConfig subscription, Supplier<List<String>> topics) {
+            TailraceConfig config,
+            SubscriptionConfig subscription,
+            Supplier<List<String>> topics,
+            Map<String, String> tags) {
         return new Feed(
                 config.namespace()
                         .executorGroup(subscription.name(), config.source().name()),
@@ -48,7 +58,8 @@ public final class Feed {
                         subscription,
                         config.topicNames(),
                         config.ceSource(),
-                        config.topics().partitions()));
+                        config.topics().partitions()),
+                tags);
     }
 
     /** Its group; commands have one like it. */
@@ -58,6 +69,10 @@ public final class Feed {
 
     List<String> topics() {
         return topics.get();
+    }
+
+    Map<String, String> tags() {
+        return tags;
     }
 
     RecordReader reader() {

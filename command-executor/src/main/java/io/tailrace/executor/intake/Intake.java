@@ -5,6 +5,7 @@ import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -63,6 +64,9 @@ public final class Intake implements AutoCloseable {
     /** Of each partition at once: as much may come after it is full, and as much again waits in the client. A larger batch comes whole. */
     private static final int FETCH_BYTES = 1 << 18;
 
+    /** Added partitions are noticed within this time. */
+    private static final int METADATA_MILLIS = 5_000;
+
     /** Rows of a poll. */
     private static final int MOST_AT_ONCE = 500;
 
@@ -79,6 +83,7 @@ public final class Intake implements AutoCloseable {
     private final Set<String> foreign = new HashSet<>();
     private final IntakeState state = new IntakeState();
     private final Partitions partitions;
+    private final StartOffsets starts;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread = new Thread(this::run, "tailrace-executor-intake");
     private final FirstOffsets firstOffsets = new FirstOffsets();
@@ -94,7 +99,8 @@ public final class Intake implements AutoCloseable {
         this.feed = feed;
         this.queues = queues;
         this.metrics = metrics;
-        this.partitions = new Partitions(queues, metrics, LEAVE);
+        this.starts = new StartOffsets(config, feed, LEAVE);
+        this.partitions = new Partitions(queues, metrics, LEAVE, starts);
         Duration threeMissed = heartbeat(config).multipliedBy(3);
         this.silence = threeMissed.compareTo(SILENCE) > 0 ? threeMissed : SILENCE;
         this.thread.setDaemon(true);
@@ -173,7 +179,8 @@ public final class Intake implements AutoCloseable {
                 try {
                     Rebalance rebalance = new Rebalance(consumer);
                     List<String> topics = List.of();
-                    while (!isStopping()) {
+                    starts.reset();
+                    while (!isStopping() && !starts.isOutdated()) {
                         List<String> now = feed.topics();
                         if (!now.equals(topics)) {
                             consumer.subscribe(now, rebalance);
@@ -186,7 +193,7 @@ public final class Intake implements AutoCloseable {
                     // Not try-with-resources: its close would wait half a minute for a broker that is away.
                     consumer.close(CloseOptions.timeout(LEAVE));
                 }
-            } catch (InvalidOffsetException gone) {
+            } catch (InvalidOffsetException | StartRefused gone) {
                 // It was there when we joined: whoever starts us again is told what is gone and what to do.
                 failed = true;
                 state.become(State.FAILED, String.valueOf(gone.getMessage()));
@@ -214,6 +221,7 @@ public final class Intake implements AutoCloseable {
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MOST_AT_ONCE);
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
+        settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MILLIS);
         return settings;
     }
 
@@ -227,7 +235,8 @@ public final class Intake implements AutoCloseable {
             Map<TopicPartition, Long> passed =
                     inTransactions(config) ? GroupBeginning.passMarkers(consumer, gone, LEAVE) : Map.of();
             if (passed.isEmpty()) {
-                throw gone;
+                starts.repair(consumer, gone);
+                throw new KafkaException("a routed topic was created again or truncated: " + gone.partitions());
             }
             partitions.readTo(passed);
             return;

@@ -36,12 +36,17 @@ final class Partitions {
 
     private static final Duration BETWEEN_TRIES = Duration.ofMillis(100);
 
+    /** Between checks of partitions that may not be read yet. */
+    private static final Duration RECHECK = Duration.ofSeconds(1);
+
     /** Notes that were refused are cut to this part. */
     private static final int SHORTER = 4;
 
     private final KeyQueues queues;
     private final ExecutorMetrics metrics;
     private final Duration patience;
+    private final StartOffsets starts;
+    private long nextTry = System.nanoTime();
 
     /** Ours, and not yet committed to be: nothing of them is read. */
     private final Set<TopicPartition> awaited = new HashSet<>();
@@ -51,7 +56,8 @@ final class Partitions {
     private int noteChars = CommitNote.MOST_CHARS;
 
     /** @param patience for a call that has to be answered */
-    Partitions(KeyQueues queues, ExecutorMetrics metrics, Duration patience) {
+    Partitions(KeyQueues queues, ExecutorMetrics metrics, Duration patience, StartOffsets starts) {
+        this.starts = starts;
         this.queues = queues;
         this.metrics = metrics;
         this.patience = patience;
@@ -77,23 +83,23 @@ final class Partitions {
     void await(KafkaConsumer<?, ?> consumer, Collection<TopicPartition> partitions) {
         awaited.addAll(partitions);
         consumer.pause(partitions);
+        // A placeholder until begin: without a position, poll fails for a partition that has no offset yet.
+        partitions.forEach(partition -> consumer.seek(partition, 0));
+        nextTry = System.nanoTime();
     }
 
     /** Begins those that have come, or some other time when the group is just being rearranged. */
     void begin(KafkaConsumer<?, ?> consumer) {
-        if (awaited.isEmpty()) {
+        if (awaited.isEmpty() || System.nanoTime() - nextTry < 0) {
             return;
         }
         Map<TopicPartition, CommitNote> notes = new HashMap<>();
         Map<TopicPartition, OffsetAndMetadata> ours = new HashMap<>();
         try {
-            consumer.committed(Set.copyOf(awaited), patience).forEach((partition, found) -> {
-                // One without an offset is told of by the next poll.
-                if (found != null) {
-                    CommitNote note = CommitNote.parse(found.offset(), found.metadata());
-                    notes.put(partition, note);
-                    ours.put(partition, committable(note.owned(true)));
-                }
+            starts.readable(consumer, Set.copyOf(awaited)).forEach((partition, found) -> {
+                CommitNote note = CommitNote.parse(found.offset(), found.metadata());
+                notes.put(partition, note);
+                ours.put(partition, committable(partition, note.owned(true)));
             });
             consumer.commitSync(ours, patience);
         } catch (RetriableException | RebalanceInProgressException | CommitFailedException later) {
@@ -105,6 +111,7 @@ final class Partitions {
         }
         notes.forEach((partition, note) -> begin(consumer, partition, note));
         committed.putAll(ours);
+        nextTry = System.nanoTime() + RECHECK.toNanos();
         metrics.assigned(begun.size());
     }
 
@@ -217,7 +224,7 @@ final class Partitions {
         for (TopicPartition partition : partitions) {
             begunAs(partition)
                     .map(assignment -> assignment.watermark().note())
-                    .map(note -> committable(note.owned(owned)))
+                    .map(note -> committable(partition, note.owned(owned)))
                     .filter(now -> !now.equals(committed.get(partition)))
                     .ifPresent(now -> changed.put(partition, now));
         }
@@ -228,9 +235,9 @@ final class Partitions {
         return Optional.ofNullable(begun.get(partition));
     }
 
-    private OffsetAndMetadata committable(CommitNote note) {
+    private OffsetAndMetadata committable(TopicPartition partition, CommitNote note) {
         int each = CommitNote.charsEach(begun.size() + awaited.size());
-        return new OffsetAndMetadata(note.offset(), note.text(Math.min(noteChars, each)));
+        return new OffsetAndMetadata(note.offset(), note.text(Math.min(noteChars, each)) + starts.tag(partition));
     }
 
     /** A broker may be told to take less than is usual; the next commit has shorter lists, at last none. */

@@ -3,6 +3,7 @@ package io.tailrace.executor.scrub;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
@@ -169,6 +170,7 @@ public final class Scrubber implements AutoCloseable {
         KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings());
         try {
             consumer.subscribe(config.topicNames().doneNotes());
+            OffsetCheckpoint checkpoint = new OffsetCheckpoint(config, group());
             List<Note> held = List.of();
             long triedAt = clock.millis();
             while (stopping.getCount() > 0) {
@@ -177,6 +179,9 @@ public final class Scrubber implements AutoCloseable {
                     consumer.pause(consumer.assignment());
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+                if (!consumer.assignment().isEmpty()) {
+                    checkpoint.joined(consumer.groupMetadata().memberId());
+                }
                 // Also those of which only markers of transactions were read: an offset before one is out of range when
                 // retention deletes it.
                 Set<TopicPartition> passed = new HashSet<>(records.nextOffsets().keySet());

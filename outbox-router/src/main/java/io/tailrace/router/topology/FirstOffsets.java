@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import java.util.Collection;
@@ -29,6 +30,7 @@ public final class FirstOffsets {
     private final Admin admin;
     private final TailraceConfig config;
     private final Topics topics;
+    private final OffsetCheckpoint checkpoint;
     private final Pattern ofSubscriptions;
     /** Topics of subscriptions whose first offsets are there. */
     private final Set<String> begun = ConcurrentHashMap.newKeySet();
@@ -39,6 +41,11 @@ public final class FirstOffsets {
         this.config = config;
         this.topics = config.topicNames();
         this.ofSubscriptions = RouterTopology.retryOfSubscriptions(topics);
+        this.checkpoint = new OffsetCheckpoint(config, config.namespace().routerApplicationId());
+    }
+
+    OffsetCheckpoint checkpoint() {
+        return checkpoint;
     }
 
     /**

@@ -13,12 +13,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.streams.errors.ProcessorStateException;
+import org.apache.kafka.streams.errors.StreamsException;
 import org.rocksdb.RocksDB;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +69,34 @@ final class LocalState {
         return new StartRefused(
                 "router.state-directory %s cannot be written: %s. Give it to the user of this process, or name another"
                         .formatted(directory.toAbsolutePath(), failed));
+    }
+
+    /** A refusal if Kafka Streams could not open the directory; otherwise the error itself. */
+    RuntimeException explain(StreamsException failed) {
+        // Kafka Streams has no exception type for a directory that is locked.
+        if (String.valueOf(failed.getMessage()).contains("same state directory")) {
+            return new StartRefused(
+                    "router.state-directory: %s is in use by another router. Stop that router, or give each router a directory of its own"
+                            .formatted(directory.toAbsolutePath()));
+        }
+        return Failures.causes(failed).anyMatch(ProcessorStateException.class::isInstance)
+                ? unwritable(directory, failed)
+                : failed;
+    }
+
+    /** A random id that is created once and lasts as long as the state directory. */
+    static String id(TailraceConfig config) {
+        Path all = config.router().stateDirectory();
+        Path file = all.resolve(config.namespace().routerApplicationId() + ".id");
+        try {
+            if (!Files.exists(file) || Files.size(file) == 0) {
+                Files.createDirectories(all);
+                Files.writeString(file, UUID.randomUUID().toString());
+            }
+            return Files.readString(file).strip();
+        } catch (IOException failed) {
+            throw unwritable(all, failed);
+        }
     }
 
     static void loadLibrary() {

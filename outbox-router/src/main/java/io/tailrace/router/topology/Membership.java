@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.Ask;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.MemberToRemove;
@@ -22,6 +23,9 @@ public final class Membership {
     /** Before the number that Kafka Streams gives a thread; it ends the instance id of its member with the same one. */
     private static final String THREAD = "-StreamThread-";
 
+    /** Values that the default of router.instance-id has on many machines. */
+    private static final Set<String> NOT_UNIQUE = Set.of("tailrace-1", "localhost", "localhost.localdomain");
+
     private final Admin admin;
     private final String group;
     private final String instance;
@@ -35,7 +39,9 @@ public final class Membership {
 
     /** What the ids of this instance's members begin with. */
     static String instance(TailraceConfig config) {
-        return config.namespace().routerApplicationId() + "." + config.router().instanceId();
+        String id = config.router().instanceId();
+        return config.namespace().routerApplicationId() + "."
+                + (NOT_UNIQUE.contains(id) ? id + "-" + LocalState.id(config) : id);
     }
 
     /**

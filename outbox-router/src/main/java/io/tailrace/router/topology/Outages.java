@@ -13,7 +13,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -169,6 +171,11 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
 
     /** What no other thread of this process would do better: a start that would be refused, and a library that cannot be loaded. */
     private static Optional<String> hopeless(Throwable error) {
+        // Joining again would fence the other router in turn.
+        if (Failures.causes(error).anyMatch(FencedInstanceIdException.class::isInstance)) {
+            return Optional.of("another router has joined with the same router.instance-id and has replaced this one."
+                    + " Give each router its own router.instance-id; the default is $HOSTNAME");
+        }
         return Failures.causes(error)
                 .filter(cause -> cause instanceof StartRefused || cause instanceof LinkageError)
                 .findFirst()

@@ -1,8 +1,10 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
+import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -10,6 +12,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +25,7 @@ public final class RunningTopology implements AutoCloseable {
 
     private final KafkaStreams streams;
     private final Outages outages;
+    private final Runnable saveOffsets;
     private final BiConsumer<State, String> state;
 
     /**
@@ -43,6 +47,7 @@ public final class RunningTopology implements AutoCloseable {
             Runnable wouldStart,
             BiConsumer<State, String> state) {
         this.state = state;
+        this.saveOffsets = () -> CheckpointWriter.afterStop(config, List.of(firstOffsets.checkpoint()));
         this.outages = new Outages(
                 wouldStart,
                 new Membership(admin, config)::leave,
@@ -54,11 +59,16 @@ public final class RunningTopology implements AutoCloseable {
                 StreamsConfig.STATE_CLEANUP_DIR_MAX_AGE_MS_CONFIG,
                 LocalState.oldest(admin, RouterTopology.changelogs(config)).toMillis());
         IntakeGate gate = destinations.gate();
-        this.streams = new KafkaStreams(
-                RouterTopology.of(assembly),
-                settings,
-                new StreamClients(gate, destinations.refusals(), outages, firstOffsets),
-                new SteadyTime(Time.SYSTEM));
+        try {
+            this.streams = new KafkaStreams(
+                    RouterTopology.of(assembly),
+                    settings,
+                    new StreamClients(
+                            gate, destinations.refusals(), outages, firstOffsets, new DeadLetterPartitions(config)),
+                    new SteadyTime(Time.SYSTEM));
+        } catch (StreamsException failed) {
+            throw stores.explain(failed);
+        }
         streams.setUncaughtExceptionHandler(outages);
         streams.setStateListener((now, before) -> changed(now));
         gate.attach(streams);
@@ -75,7 +85,9 @@ public final class RunningTopology implements AutoCloseable {
     @Override
     public void close() {
         outages.close();
-        if (!streams.close(STOP_TIMEOUT)) {
+        if (streams.close(STOP_TIMEOUT)) {
+            saveOffsets.run();
+        } else {
             LOG.warn(
                     "Router did not stop within {} s; its open transaction ends by its timeout",
                     STOP_TIMEOUT.toSeconds());

@@ -21,7 +21,8 @@ import org.apache.kafka.streams.KafkaClientSupplier;
  * @param outages keeps the successor of a dead thread out of the group until it may work
  * @param firstOffsets of topics that come while the group has members
  */
-record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstOffsets firstOffsets)
+record StreamClients(
+        IntakeGate gate, Refusals refusals, Outages outages, FirstOffsets firstOffsets, DeadLetterPartitions letters)
         implements KafkaClientSupplier {
 
     @Override
@@ -38,7 +39,7 @@ record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstO
             // How much fits a compressed batch is only guessed.
             own.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         }
-        return new HeardProducer(own, sender);
+        return new HeardProducer(own, sender, letters);
     }
 
     @Override
@@ -60,15 +61,17 @@ record StreamClients(IntakeGate gate, Refusals refusals, Outages outages, FirstO
     private static final class HeardProducer extends Clients.ByteProducer {
 
         private final Refusals.Sender sender;
+        private final DeadLetterPartitions letters;
 
-        HeardProducer(Map<String, Object> settings, Refusals.Sender sender) {
+        HeardProducer(Map<String, Object> settings, Refusals.Sender sender, DeadLetterPartitions letters) {
             super(settings);
             this.sender = sender;
+            this.letters = letters;
         }
 
         @Override
         public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
-            return super.send(record, (written, error) -> {
+            return super.send(letters.assign(record), (written, error) -> {
                 if (error != null) {
                     sender.failed(record, error);
                 }

@@ -1,0 +1,110 @@
+package io.tailrace.executor.intake;
+
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.CommitNote;
+import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.OperationsTopic;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a subscription offsets for routed topics that have grown or were created again. Thread-safe.
+ *
+ * <p>The operations topic keeps id and partition count of each topic, which tells a new partition from a lost offset. Commits carry a tag
+ * of the topic id, because a member may commit a position of the deleted topic to its successor.
+ */
+public record RoutedOffsets(
+        TailraceConfig config, String group, Admin admin, Consumer<Map<TopicPartition, OffsetAndMetadata>> committing) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RoutedOffsets.class);
+
+    /** Metadata of the first offset of an added partition. */
+    static final String ADDED = "added";
+
+    /** The suffix for the metadata of commits to a topic. */
+    public static String tag(Uuid topicId) {
+        return CommitNote.TOPIC_TAG + Integer.toHexString(topicId.toString().hashCode());
+    }
+
+    /** Whether an offset belongs to another topic of the same name. */
+    static boolean isForeign(OffsetAndMetadata offset, String tag) {
+        return offset.metadata().contains(CommitNote.TOPIC_TAG)
+                && !offset.metadata().endsWith(tag);
+    }
+
+    /** For topics that the group has not read yet. */
+    public GroupBeginning beginning() {
+        return new GroupBeginning(admin, config.kafka(), config.topicNames().operations(), group, committing)
+                .inTransactions(Intake.inTransactions(config));
+    }
+
+    /**
+     * Makes sure that each partition has a valid offset.
+     *
+     * @param first where to start in a topic that the group has never read
+     * @throws StartRefused if an offset is lost, or records were deleted unread
+     */
+    public void ensure(List<String> topics, OffsetSpec first) {
+        if (topics.isEmpty()) {
+            return;
+        }
+        OperationsTopic operations =
+                new OperationsTopic(config.kafka(), config.topicNames().operations());
+        String prefix = "partitions/" + group + "/";
+        Map<String, String> known = operations.read(prefix);
+        Map<String, String> current = startNewPartitions(topics, known);
+        try {
+            beginning().ensure(topics, first);
+        } catch (StartRefused refused) {
+            // A topic may have changed between the two steps.
+            current = startNewPartitions(topics, known);
+            beginning().ensure(topics, first);
+        }
+        current.entrySet().removeAll(known.entrySet());
+        operations.write(prefix, current);
+    }
+
+    /** Takes the stored {@code <id> <partitions>} by topic, and returns the current ones. */
+    private Map<String, String> startNewPartitions(List<String> topics, Map<String, String> known) {
+        Map<TopicPartition, OffsetAndMetadata> committed = beginning().committed();
+        Map<TopicPartition, OffsetAndMetadata> first = new HashMap<>();
+        Map<String, String> current = new HashMap<>();
+        Ask.await(admin.describeTopics(topics).allTopicNames()).forEach((name, topic) -> {
+            // Release 0.1.0 stored no count: the highest partition with an offset stands for it.
+            int withOffsets = committed.keySet().stream()
+                    .filter(each -> each.topic().equals(name))
+                    .mapToInt(each -> each.partition() + 1)
+                    .max()
+                    .orElse(0);
+            String[] before = known.getOrDefault(name, topic.topicId() + " " + withOffsets)
+                    .split(" ", -1);
+            boolean recreated = !before[0].equals(topic.topicId().toString());
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                TopicPartition partition = new TopicPartition(name, number);
+                OffsetAndMetadata offset = committed.get(partition);
+                if (offset == null ? recreated : isForeign(offset, tag(topic.topicId()))) {
+                    first.put(partition, new OffsetAndMetadata(0));
+                } else if (offset == null && withOffsets > 0 && number >= Integer.parseInt(before[1])) {
+                    first.put(partition, new OffsetAndMetadata(0, ADDED));
+                }
+            }
+            current.put(name, topic.topicId() + " " + topic.partitions().size());
+        });
+        if (!first.isEmpty()) {
+            committing.accept(first);
+            LOG.info("New partitions are read from their first record: group={} partitions={}", group, first.keySet());
+        }
+        return current;
+    }
+}

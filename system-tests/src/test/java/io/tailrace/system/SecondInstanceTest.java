@@ -1,0 +1,86 @@
+package io.tailrace.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A second instance of a part starts beside the first, as in a rolling update. */
+@RealParts
+class SecondInstanceTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void sharedStateDirectoryAndSharedIdentityAreNamed(Stack stack) {
+        Settings settings = Settings.of(stack, directory);
+        try (Part first = ready(Stage.ROUTER, settings)) {
+            try (Part second = Stage.ROUTER.make(settings.config())) {
+                assertThatThrownBy(second::start)
+                        .isInstanceOf(StartRefused.class)
+                        .hasMessageContainingAll("router.state-directory", directory.toString(), "another router");
+            }
+            try (Part second = ready(Stage.ROUTER, Settings.of(stack, directory.resolve("second")))) {
+                await().atMost(PATIENCE).until(() -> first.health().state() == Health.State.FAILED);
+                assertThat(first.health().detail()).contains("router.instance-id");
+                await().atMost(PATIENCE).until(() -> second.health().isReady());
+            }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void routersWithoutHostnameDifferAndNeedNoPartition(Stack stack) throws Exception {
+        try (Part first = ready(Stage.ROUTER, withoutHostname(stack, "first"));
+                Part second = ready(Stage.ROUTER, withoutHostname(stack, "second"));
+                Admin admin = stack.admin()) {
+            assertThat(admin.describeConsumerGroups(List.of(stack.namespace() + ".router"))
+                            .all()
+                            .get()
+                            .values())
+                    .allSatisfy(group -> assertThat(group.members()).hasSize(2));
+            await().atMost(PATIENCE)
+                    .until(() -> first.health().isReady() && second.health().isReady());
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void standbyEnginePassesTheReadinessProbe(Stack stack) {
+        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings).start(Stage.ENGINE)) {
+            Child standby = pipeline.startChild(Stage.ENGINE);
+            standby.awaitReady();
+            assertThat(standby.console()).contains("STANDBY");
+            assertThat(pipeline.health(Stage.ENGINE).isReady()).isTrue();
+        }
+    }
+
+    private Settings withoutHostname(Stack stack, String machine) {
+        return Settings.of(stack, directory.resolve(machine))
+                .with("router.instance-id", "${HOSTNAME:-tailrace-1}")
+                .with("router.threads", "1")
+                .with("topics.partitions", "1");
+    }
+
+    private static Part ready(Stage stage, Settings settings) {
+        Part part = stage.make(settings.config());
+        part.start();
+        await().atMost(PATIENCE).until(() -> part.health().isReady());
+        return part;
+    }
+}
