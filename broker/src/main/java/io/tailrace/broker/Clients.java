@@ -1,15 +1,28 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.config.KafkaConfig;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Makes every Kafka client of the product. Settings start from {@link ClientSettings}; the caller adds its own and closes the client. */
 public final class Clients {
+
+    /** After a refused login an admin client fails every call until its metadata expire. */
+    private static final int LOGIN_AGAIN_MILLIS = 5000;
 
     private Clients() {}
 
@@ -20,17 +33,49 @@ public final class Clients {
 
     /** An admin client with settings that started from {@link ClientSettings#admin}. */
     public static Admin admin(Map<String, Object> settings) {
-        return Admin.create(settings);
+        Map<String, Object> own = new HashMap<>(settings);
+        if (!SecurityCheck.protocol(settings).equals("PLAINTEXT")) {
+            own.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, LOGIN_AGAIN_MILLIS);
+        }
+        return make(own, Admin::create);
+    }
+
+    /** An admin client for Kafka Streams. It creates changelogs without the settings that the cluster refuses. */
+    @SuppressWarnings("unchecked") // the first parameter of createTopics
+    public static Admin streamsAdmin(Map<String, Object> settings) {
+        Admin admin = admin(settings);
+        return (Admin) Proxy.newProxyInstance(
+                Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("createTopics") && arguments.length == 1) {
+                        return new TopicCreation(admin, new CreateTopicsOptions())
+                                .create((Collection<NewTopic>) arguments[0]);
+                    }
+                    try {
+                        return method.invoke(admin, arguments);
+                    } catch (InvocationTargetException failed) {
+                        throw failed.getTargetException();
+                    }
+                });
     }
 
     /** A producer with settings that started from {@link ClientSettings#producer}. */
     public static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
-        return new ByteProducer(settings);
+        return make(settings, ByteProducer::new);
     }
 
     /** A consumer with settings that started from {@link ClientSettings#consumer}. */
     public static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> settings) {
-        return new ByteConsumer(settings);
+        return make(settings, ByteConsumer::new);
+    }
+
+    private static <T> T make(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
+        try {
+            return constructor.apply(settings);
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (KafkaException failed) {
+            throw KafkaErrors.notMade(failed, settings);
+        }
     }
 
     /** The base class for a producer that overrides methods. */

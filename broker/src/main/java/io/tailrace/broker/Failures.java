@@ -111,6 +111,7 @@ public final class Failures {
         }
         boolean operator = cause instanceof FileSystemException
                 || cause instanceof LinkageError
+                || (cause instanceof KafkaErrors.ClientNotMade client && client.needsOperator)
                 || FOR_AN_OPERATOR.stream().anyMatch(kind -> kind.isInstance(cause));
         return operator ? Optional.of(FailureKind.OPERATOR) : Optional.empty();
     }

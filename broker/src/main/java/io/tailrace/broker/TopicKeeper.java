@@ -144,7 +144,7 @@ public final class TopicKeeper {
                 .timeoutMs((int) patience.toMillis())
                 // Told at once where topics may only be made at a limited rate.
                 .retryOnQuotaViolation(false);
-        admin.createTopics(List.of(spec.toCreate()), options).all().whenComplete((nothing, failed) -> {
+        new TopicCreation(admin, options).create(List.of(spec.toCreate())).all().whenComplete((nothing, failed) -> {
             if (failed == null) {
                 sayMade(spec);
                 made.complete(null);
@@ -166,8 +166,8 @@ public final class TopicKeeper {
     }
 
     private void create(List<TopicSpec> missing) {
-        Map<String, KafkaFuture<Void>> results = admin.createTopics(
-                        missing.stream().map(TopicSpec::toCreate).toList())
+        Map<String, KafkaFuture<Void>> results = new TopicCreation(admin, new CreateTopicsOptions())
+                .create(missing.stream().map(TopicSpec::toCreate).toList())
                 .values();
         List<String> refused = new ArrayList<>();
         for (TopicSpec spec : missing) {
@@ -245,9 +245,7 @@ public final class TopicKeeper {
     /** The command that gives a right to the user of this process, where its lack is the error. */
     private String grant(KafkaException error, String operation, String topic) {
         return error instanceof AuthorizationException
-                ? (". Grant it: kafka-acls.sh --bootstrap-server %s --add --allow-principal User:<of this process>"
-                                + " --operation %s --topic %s")
-                        .formatted(bootstrapServers, operation, topic)
+                ? ". " + KafkaErrors.grant(bootstrapServers, operation, "--topic " + topic)
                 : "";
     }
 

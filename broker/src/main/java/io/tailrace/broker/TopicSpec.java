@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One topic as it must be. Partitions and cleanup policy must be exactly so; of replication, in-sync replicas, retention and message
@@ -176,6 +177,32 @@ public record TopicSpec(
         return settings().keySet().stream()
                 .filter(setting -> !found.settings().containsKey(setting))
                 .toList();
+    }
+
+    /**
+     * Whether a topic may be made without a setting that the cluster refuses.
+     *
+     * @param instead what the topic gets then; null if the cluster does not tell
+     */
+    static boolean mayLeaveOut(String setting, String wanted, @Nullable String instead) {
+        if (instead == null) {
+            return !setting.equals(TopicConfig.RETENTION_MS_CONFIG) && !wanted.equals(Cleanup.COMPACT.policy());
+        }
+        boolean isChecked = isLeast(setting)
+                || setting.equals(TopicConfig.CLEANUP_POLICY_CONFIG)
+                || setting.equals(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
+        return !isChecked || suffices(setting, wanted, instead);
+    }
+
+    /** The end of a sentence that names the key behind a setting; empty if there is none. */
+    static String otherFix(String setting, String wanted) {
+        return switch (setting) {
+            case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> ", or change topics.min-insync-replicas";
+            case TopicConfig.MAX_MESSAGE_BYTES_CONFIG -> ", or lower topics.max-message-bytes";
+            case TopicConfig.RETENTION_MS_CONFIG ->
+                wanted.equals(Long.toString(FOREVER)) ? "" : ", or lower topics.raw-retention";
+            default -> "";
+        };
     }
 
     private static boolean suffices(String setting, String wanted, String found) {

@@ -1,6 +1,8 @@
 package io.tailrace.engine;
 
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
@@ -9,8 +11,9 @@ import io.tailrace.contract.retry.ErrorTrail;
 import io.tailrace.postgres.ConnectFailure;
 import java.sql.SQLException;
 import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
 
-/** What ended a run, or kept it from beginning, in words. Pure. */
+/** What ended a run, or kept it from beginning, in words. */
 final class Causes {
 
     private static final int MAX_BYTES = 400;
@@ -48,6 +51,10 @@ final class Causes {
                         TableNames.quoted(source.user()),
                         TableNames.quoted(source.tables().schema()),
                         source.tables().qualified(TableNames.SOURCE));
+}
+
+    static String describe(RuntimeException error, KafkaConfig kafka) {
+        return error instanceof KafkaException ? KafkaErrors.describe(error, kafka) : error.toString();
     }
 
     static String describe(Optional<Throwable> cause) {
@@ -58,6 +65,7 @@ final class Causes {
         while (root.getCause() != null && root.getCause() != root) {
             root = root.getCause();
         }
-        return "the stream has ended: " + ErrorTrail.bounded(root.toString(), MAX_BYTES);
+        return "the stream has ended: " + ErrorTrail.bounded(root.toString(), MAX_BYTES)
+                + KafkaErrors.advice(cause.get());
     }
 }

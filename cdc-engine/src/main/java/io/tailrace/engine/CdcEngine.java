@@ -1,6 +1,7 @@
 package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.KafkaCheck;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
@@ -141,6 +142,7 @@ public final class CdcEngine implements Part {
 
     @Override
     public void start() {
+        KafkaCheck.require(config.kafka());
         if (!started.compareAndSet(false, true) || isClosing()) {
             throw new IllegalStateException("an engine is started once");
         }
@@ -307,7 +309,7 @@ public final class CdcEngine implements Part {
             throw refused;
         } catch (RuntimeException e) {
             LOG.debug("A run could not begin: slot={}", config.slot(), e);
-            return e.toString();
+            return Causes.describe(e, config.kafka());
         } finally {
             beInterruptible(false);
             stop(run);

@@ -1,6 +1,7 @@
 package io.tailrace.engine;
 
 import io.tailrace.contract.Health;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.ErrorTrail;
@@ -106,7 +107,7 @@ final class Rehearsal {
         } catch (SQLException e) {
             return obstacle("the database: " + e.getMessage());
         } catch (StartRefused | KafkaException e) {
-            return obstacle(e.toString());
+            return obstacle(e.toString()) + KafkaErrors.advice(e);
         }
     }
 

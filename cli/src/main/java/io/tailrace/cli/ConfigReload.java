@@ -2,6 +2,7 @@ package io.tailrace.cli;
 
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -129,11 +130,20 @@ final class ConfigReload implements AutoCloseable {
         }
         seen = text;
         try {
-            take(reader.apply(text), isAsked);
+            take(withoutRotation(reader.apply(text)), isAsked);
         } catch (RuntimeException refused) {
             // Whatever it is: what runs goes on with what it has.
             LOG.error("Changed configuration is not taken, the routes stay as they are: {}", refused.getMessage());
         }
+    }
+
+    /** Kafka's clients read rotated secrets themselves, so those need no restart. */
+    private TailraceConfig withoutRotation(TailraceConfig next) {
+        KafkaConfig kafka = running.kafka();
+        return next.kafka().bootstrapServers().equals(kafka.bootstrapServers())
+                        && next.kafka().properties().equals(kafka.currentProperties())
+                ? next.with(kafka)
+                : next;
     }
 
     private void take(TailraceConfig next, boolean isAsked) {

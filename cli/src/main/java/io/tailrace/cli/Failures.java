@@ -1,6 +1,7 @@
 package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.operations.OperationFailed;
@@ -39,11 +40,11 @@ final class Failures implements IExecutionExceptionHandler {
                 || thrown instanceof OperationFailed
                 || thrown instanceof EmbeddedStartException
                 || thrown instanceof ProofStuck) {
-            err.println(thrown.getMessage());
+            err.println(thrown.getMessage() + KafkaErrors.advice(thrown));
             return Exit.FAILED;
         }
         if (thrown instanceof KafkaException || thrown instanceof SQLException) {
-            err.println(thrown.getClass().getSimpleName() + ": " + thrown.getMessage());
+            err.println(thrown.getClass().getSimpleName() + ": " + thrown.getMessage() + KafkaErrors.advice(thrown));
             return Exit.FAILED;
         }
         Optional<String> ofMachine = io.tailrace.broker.Failures.causes(thrown)

@@ -2,6 +2,10 @@ package io.tailrace.cli;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaCheck;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;
 import java.sql.Connection;
@@ -14,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
@@ -57,6 +62,11 @@ enum Server {
 
         @Override
         Optional<String> ask(TailraceConfig config) {
+            List<Problem> problems = KafkaCheck.problems(config.kafka());
+            if (!problems.isEmpty()) {
+                return Optional.of(" cannot be used: "
+                        + problems.stream().map(Problem::toString).collect(Collectors.joining("; ")));
+            }
             Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
             settings.put("default.api.timeout.ms", Long.toString(PATIENCE.toMillis()));
             settings.put("request.timeout.ms", Long.toString(PATIENCE.toMillis()));
@@ -71,15 +81,13 @@ enum Server {
             } catch (ExecutionException failed) {
                 Throwable why = failed.getCause();
                 if (why == null || why instanceof org.apache.kafka.common.errors.TimeoutException) {
-                    return Optional.of(SILENT);
+                    return Optional.of(silent(config.kafka()));
                 }
-                return Optional.of(" cannot be used: " + why.getMessage());
+                return Optional.of(": " + KafkaErrors.describe(why, config.kafka()));
             } catch (TimeoutException late) {
-                return Optional.of(SILENT);
+                return Optional.of(silent(config.kafka()));
             } catch (KafkaException unusable) {
-                // "Failed to create new KafkaAdminClient"; the cause says why.
-                Throwable why = unusable.getCause() == null ? unusable : unusable.getCause();
-                return Optional.of(" cannot be used: " + why.getMessage());
+                return Optional.of(": " + KafkaErrors.describe(unusable, config.kafka()));
             } catch (InterruptedException interrupted) {
                 throw new InterruptException(interrupted);
             }
@@ -94,6 +102,10 @@ enum Server {
 
     Server(String title) {
         this.title = title;
+    }
+
+    private static String silent(KafkaConfig kafka) {
+        return KafkaErrors.diagnose(kafka).map(why -> " cannot be used: " + why).orElse(SILENT);
     }
 
     String title() {

@@ -5,6 +5,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.KafkaCheck;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicGeneration;
 import io.tailrace.broker.TopicKeeper;
@@ -194,6 +196,7 @@ public final class CommandExecutor implements Part {
     }
 
     private void open() {
+        KafkaCheck.require(config.kafka());
         Duration limit = Pool.transactionLimit(config.executor());
         handlers = Webhooks.added(handlers, config.executor().webhooks(), clock);
         Subscriptions events = opened.add(Subscriptions.of(config, () -> routes, handlers, registry, clock));
@@ -274,11 +277,12 @@ public final class CommandExecutor implements Part {
                 giveUp(String.valueOf(refused.getMessage()));
                 return;
             } catch (KafkaException unreachable) {
+                String why = KafkaErrors.describe(unreachable, config.kafka());
                 if (!told) {
-                    LOG.warn("Kafka does not answer, it is asked until it does: {}", unreachable.toString());
+                    LOG.warn("The executor starts when it can. {}", why);
                     told = true;
                 }
-                become(State.WAITING, "Kafka does not answer: " + unreachable.getMessage());
+                become(State.WAITING, why);
                 pause();
             } finally {
                 kafkaKnown.countDown();

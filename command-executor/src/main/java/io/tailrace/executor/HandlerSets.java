@@ -85,7 +85,8 @@ final class HandlerSets implements Peers, AutoCloseable {
         properties.putIfAbsent(
                 CommonClientConfigs.CLIENT_ID_CONFIG,
                 "consumer-" + Intake.group(config) + "-" + CLIENTS.incrementAndGet() + MARK + own);
-        return config.with(new KafkaConfig(config.kafka().bootstrapServers(), properties));
+        return config.with(new KafkaConfig(
+                config.kafka().bootstrapServers(), properties, config.kafka().fromFiles()));
     }
 
     void start() {

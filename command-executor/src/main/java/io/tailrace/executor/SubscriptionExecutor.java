@@ -6,6 +6,9 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.broker.OperationsTopic;
+import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.HiddenTopics;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -50,6 +53,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicListing;
@@ -85,6 +89,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final String redelivery;
     private final RunGuard guard = new RunGuard();
     private final CountDownLatch stopping = new CountDownLatch(1);
+    private final HiddenTopics hidden = new HiddenTopics();
 
     /** Closed in reverse. Guarded by this, as are those below. */
     private final OpenParts opened = new OpenParts();
@@ -271,7 +276,8 @@ final class SubscriptionExecutor implements AutoCloseable {
         } catch (KafkaException later) {
             LOG.debug("Topics of {} are looked at later", subscription.name(), later);
             if (!started) {
-                become(State.WAITING, "Kafka does not answer: " + later.getMessage());
+                
+                become(State.WAITING, KafkaErrors.describe(later, config.kafka()));
             }
             return false;
         }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import kafka.server.KafkaConfig;
 import kafka.server.KafkaRaftServer;
 import org.apache.kafka.common.Uuid;
@@ -129,7 +130,7 @@ public final class EmbeddedBroker implements AutoCloseable {
             return this;
         }
 
-        /** A broker setting; replaces the default of the same name. */
+        /** A broker setting; replaces the default of the same name. Listeners are added to the built-in ones. */
         public Builder setting(String name, String value) {
             settings.put(name, value);
             return this;
@@ -340,6 +341,9 @@ public final class EmbeddedBroker implements AutoCloseable {
                 "advertised.listeners",
                 CLIENT_LISTENER + "://127.0.0.1:" + (advertisedPort == 0 ? port : advertisedPort));
         all.put("listener.security.protocol.map", CLIENT_LISTENER + ":PLAINTEXT," + CONTROLLER_LISTENER + ":PLAINTEXT");
+        Stream.of("listeners", "advertised.listeners", "listener.security.protocol.map")
+                .filter(settings::containsKey)
+                .forEach(name -> all.put(name, all.get(name) + "," + settings.get(name)));
         all.put("inter.broker.listener.name", CLIENT_LISTENER);
         all.put("controller.listener.names", CONTROLLER_LISTENER);
         all.put("log.dirs", data.toString());

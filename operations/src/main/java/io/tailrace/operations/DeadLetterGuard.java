@@ -2,6 +2,7 @@ package io.tailrace.operations;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
@@ -155,7 +156,7 @@ public final class DeadLetterGuard implements Part {
                 LOG.warn(
                         "Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}",
                         step,
-                        failed.getMessage());
+                        failed.getMessage() + KafkaErrors.advice(failed));
             }
         }
     }

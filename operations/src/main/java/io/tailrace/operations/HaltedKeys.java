@@ -84,7 +84,7 @@ final class HaltedKeys {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
-            if (!consumer.listTopics().containsKey(changelog)) {
+            if (consumer.partitionsFor(changelog).isEmpty()) {
                 // Deleted, or of another cluster: nothing is known, and a key may stop all the same.
                 return new Halts(Map.of(), false);
             }

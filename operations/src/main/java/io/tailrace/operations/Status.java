@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -153,7 +154,8 @@ public final class Status {
      */
     public Report look(Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
         List<String> problems = new ArrayList<>();
-        Optional<String> noKafka = kafkaProblem.map(said -> "Kafka does not answer");
+        Optional<String> noKafka = kafkaProblem.map(
+                said -> said.contains("does not answer") ? "Kafka does not answer" : "Kafka cannot be used");
         List<OfSource> sources = config.eachSource().stream()
                 .map(one -> source(one, sourceProblem.apply(one), noKafka, problems))
                 .toList();
@@ -244,7 +246,7 @@ public final class Status {
                 return seen.get();
             } catch (OperationFailed | KafkaException outOfReach) {
                 unknown.put(what, "see below");
-                problems.add(String.valueOf(outOfReach.getMessage()));
+                problems.add(outOfReach.getMessage() + KafkaErrors.advice(outOfReach));
                 return otherwise;
             }
         }
@@ -255,6 +257,6 @@ public final class Status {
         Map<String, String> properties = new HashMap<>(kafka.properties());
         properties.putIfAbsent("default.api.timeout.ms", "10000");
         properties.putIfAbsent("request.timeout.ms", "5000");
-        return new KafkaConfig(kafka.bootstrapServers(), properties);
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
     }
 }

@@ -48,7 +48,7 @@ final class WaitingRows {
 
     /** @return whether it was read to its end; a changelog that was never made is empty */
     boolean read(KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, NewerRows.Deadline deadline) {
-        if (!consumer.listTopics().containsKey(changelog.topic())) {
+        if (consumer.partitionsFor(changelog.topic()).isEmpty()) {
             return true;
         }
         consumer.assign(List.of(changelog));

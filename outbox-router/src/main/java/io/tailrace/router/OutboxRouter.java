@@ -6,6 +6,7 @@ import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
@@ -136,6 +137,7 @@ public final class OutboxRouter implements Part {
 
     @Override
     public void start() {
+        StreamsProperties.require(config.kafka());
         LiveRoutes routes = new LiveRoutes(compile(config.router()));
         live = routes;
         state.begin();
@@ -147,8 +149,9 @@ public final class OutboxRouter implements Part {
                 state.become(State.FAILED, refusal(failed));
                 throw new StartRefused(refusal(failed));
             }
-            LOG.warn("Kafka cannot be reached, the router starts when it can: {}", failed.getMessage());
-            state.become(State.STARTING, "Kafka cannot be reached: " + failed.getMessage());
+            String why = KafkaErrors.describe(failed, config.kafka());
+            LOG.warn("The router starts when it can. {}", why);
+            state.become(State.STARTING, why);
             Thread starter = new Thread(() -> startWhenPossible(admin, routes), "tailrace-router-start");
             starter.setDaemon(true);
             starter.start();
@@ -234,10 +237,8 @@ public final class OutboxRouter implements Part {
         }
     }
 
-    /** The innermost message names the culprit best. */
-    private static String refusal(KafkaException failed) {
-        Throwable root = Failures.causes(failed).reduce((outer, inner) -> inner).orElse(failed);
-        return "Kafka refuses the router, and waiting does not help: " + root.getMessage();
+    private String refusal(KafkaException failed) {
+        return "The router cannot start. " + KafkaErrors.describe(failed, config.kafka());
     }
 
     /** Opens all or nothing: it may be called again and again. */
@@ -269,10 +270,7 @@ public final class OutboxRouter implements Part {
                 } catch (KafkaException still) {
                     LOG.debug("Kafka still cannot be reached", still);
                     // It goes on trying: a cluster that starts refuses logins, too, until it knows its users.
-                    String why = Failures.needsOperator(still)
-                            ? refusal(still)
-                            : "Kafka cannot be reached: " + still.getMessage();
-                    state.become(State.STARTING, why);
+                    state.become(State.STARTING, KafkaErrors.describe(still, config.kafka()));
                 }
             }
         } catch (StartRefused refused) {

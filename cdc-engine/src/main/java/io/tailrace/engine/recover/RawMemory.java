@@ -30,7 +30,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
@@ -113,9 +112,9 @@ final class RawMemory {
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings);
                 Admin admin = Clients.admin(kafka)) {
             // One that is missing holds nothing.
-            Map<String, List<PartitionInfo>> known = consumer.listTopics();
+
             List<TopicPartition> partitions = Stream.of(topics.rawEvents(), topics.rawCommands())
-                    .flatMap(topic -> known.getOrDefault(topic, List.of()).stream())
+                    .flatMap(topic -> consumer.partitionsFor(topic).stream())
                     .map(info -> new TopicPartition(info.topic(), info.partition()))
                     .toList();
             Map<TopicPartition, Long> ends = offsets(admin, partitions, OffsetSpec.latest());

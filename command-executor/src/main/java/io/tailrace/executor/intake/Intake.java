@@ -3,6 +3,7 @@ package io.tailrace.executor.intake;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -199,7 +200,7 @@ public final class Intake implements AutoCloseable {
                 state.become(State.FAILED, String.valueOf(gone.getMessage()));
             } catch (KafkaException e) {
                 // Whatever it was, a new client begins anew from what was committed.
-                state.become(State.WAITING, "the Kafka client ended: " + e);
+                state.become(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
                 metrics.intakeRestarted();
                 pause(BEFORE_NEXT_CLIENT);
             } catch (RuntimeException bug) {

@@ -4,6 +4,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
@@ -252,7 +253,9 @@ public final class Scrubber implements AutoCloseable {
                     "Rows that are done are scrubbed later, it is tried until it works: source={} {}",
                     config.source().name(),
                     // What a trigger says may quote the row.
-                    outage instanceof SQLException refused ? RowRefusal.of(refused) : outage.toString());
+                    outage instanceof SQLException refused
+                            ? RowRefusal.of(refused)
+                            : outage + KafkaErrors.advice(outage));
         }
     }
 

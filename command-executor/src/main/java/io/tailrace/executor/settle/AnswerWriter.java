@@ -1,7 +1,9 @@
 package io.tailrace.executor.settle;
 
+import io.tailrace.broker.LastingProducer;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -30,7 +32,7 @@ public final class AnswerWriter implements AutoCloseable {
     /** A session divided by this is how long an answer may be on its way; one that is not acknowledged by then is made again from the row. */
     private static final int DELIVERY_PART = 2;
 
-    private final KafkaProducer<byte[], byte[]> producer;
+    private final LastingProducer producer;
     private final String topic;
     private final ExecutorMetrics metrics;
     private boolean failing;
@@ -54,7 +56,7 @@ public final class AnswerWriter implements AutoCloseable {
         // ever.
         settings.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        this.producer = Clients.producer(settings);
+        this.producer = new LastingProducer(settings);
     }
 
     /**
@@ -111,7 +113,7 @@ public final class AnswerWriter implements AutoCloseable {
             LOG.warn(
                     "Answers do not get through to {}, they are made again from the rows until they do: {}",
                     topic,
-                    failure.toString());
+                    failure + KafkaErrors.advice(failure));
         } else if (failure == null && failing) {
             LOG.info("Answers get through to {} again", topic);
         }

@@ -21,6 +21,7 @@ final class Section {
     private final Map<?, ?> node;
     private final Report report;
     private final Set<String> taken = new HashSet<>();
+    private final Map<String, Secret> fromFiles = new HashMap<>();
 
     private Section(String path, Map<?, ?> node, Report report) {
         this.path = path;
@@ -171,6 +172,11 @@ final class Section {
         return texts;
     }
 
+    /** Those of {@link #texts()} that name a file, as secrets that follow it. */
+    Map<String, Secret> textsFromFiles() {
+        return fromFiles;
+    }
+
     /** All lists of texts below, by names that the user chose. */
     Map<String, List<String>> lists() {
         Map<String, List<String>> lists = new TreeMap<>();
@@ -219,7 +225,11 @@ final class Section {
                 if (found instanceof List) {
                     throw new Unreadable("must be a single value");
                 }
-                texts.put(name, report.placeholders.fill(found.toString()));
+                String text = report.placeholders.fill(found.toString());
+                texts.put(name, text);
+                if (Placeholders.namesFile(found.toString())) {
+                    fromFiles.put(name, report.placeholders.secret(found.toString(), text));
+                }
             } catch (Unreadable problem) {
                 report.add(pathOf(name), problem.problem());
             }

@@ -60,6 +60,15 @@ public final class SubscribedTopics {
         return !ways.isEmpty() && any.matcher(topic).matches() && !topics.isReserved(topic, subscriptions);
     }
 
+    /** The topics whose names do not depend on the event. */
+    public List<String> literalNames() {
+        return ways.stream()
+                .map(way -> way.topic().replaceAll("\\\\[QE]", ""))
+                .filter(name -> name.matches(ANYTHING) && has(name))
+                .distinct()
+                .toList();
+    }
+
     /** Whether each of its events that goes to a topic goes to one of these others too, as while readers move. */
     public boolean isCopied(String topic, Collection<String> others) {
         List<Way> there =

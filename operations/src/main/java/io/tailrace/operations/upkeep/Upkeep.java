@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.Failures;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -209,7 +210,7 @@ public final class Upkeep implements Part {
                     "Upkeep is put off, it is tried until it works: source={} job={} {}",
                     source,
                     job.text(),
-                    describe(why));
+                    describe(why) + KafkaErrors.advice(why));
         }
         return afterFailure(again, why);
     }

@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.Failures;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.router.decide.Destination;
@@ -204,7 +205,7 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                 if (!closed) {
                     String what =
                             Failures.needsOperator(outage) ? "Kafka refuses the router: " : "Kafka does not answer: ";
-                    gate.shut(what + outage.getMessage());
+                    gate.shut(what + outage.getMessage() + KafkaErrors.advice(outage));
                 }
             } catch (RuntimeException bug) {
                 // Without this thread the gate would stay as it is for ever.
@@ -282,18 +283,21 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                 // The next look sees it whole.
                 questions.release();
             } else {
-                become(topic, wanted, notMade(failed));
+                become(topic, wanted, notMade(topic, failed));
             }
         });
     }
 
-    private static Destination notMade(Throwable failed) {
+    private static Destination notMade(String topic, Throwable failed) {
         Throwable cause = Failures.causes(failed)
                 .filter(KafkaException.class::isInstance)
                 .findFirst()
                 .orElse(failed);
         if (cause instanceof AuthorizationException) {
-            return Destination.down(State.MISSING, "topic is missing and this user may not create it");
+            return Destination.down(
+                    State.MISSING,
+                    "topic is missing and this user may not create it. "
+                            + KafkaErrors.grant("<broker>", "Create", "--topic " + topic));
         }
         if (cause instanceof InvalidTopicException) {
             // Kafka takes a.b and a_b for one name in its metrics, and has one of them only.

@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.KafkaErrors;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -74,7 +75,11 @@ final class Lookout implements AutoCloseable {
             throw stopping;
         } catch (KafkaException failed) {
             if (!wasBlind) {
-                LOG.warn("The {} cannot be read, metrics that tell of them are not known meanwhile", what, failed);
+                LOG.warn(
+                        "The {} cannot be read, metrics that tell of them are not known meanwhile{}",
+                        what,
+                        KafkaErrors.advice(failed),
+                        failed);
             }
             return false;
         }

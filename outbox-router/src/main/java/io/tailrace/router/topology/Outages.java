@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.Failures;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.failure.FailureKind;
@@ -187,6 +188,6 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
     /** The innermost message names the culprit best. */
     private static String describe(Throwable error) {
         Throwable root = Failures.causes(error).reduce((outer, inner) -> inner).orElse(error);
-        return root.getClass().getSimpleName() + ": " + root.getMessage();
+        return root.getClass().getSimpleName() + ": " + root.getMessage() + KafkaErrors.advice(error);
     }
 }

@@ -27,7 +27,7 @@ record StreamClients(
 
     @Override
     public Admin getAdmin(Map<String, Object> settings) {
-        return Clients.admin(settings);
+        return Clients.streamsAdmin(settings);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.Ask;
+import io.tailrace.broker.KafkaErrors;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +52,9 @@ public final class Trimmer implements AutoCloseable {
     private final InstantSource clock;
     /** Groups without offsets, of which it was said. Of whoever trims, one at a time. */
     private final Set<String> lost = new HashSet<>();
+
+    /** The last reported failure of each topic. */
+    private final Map<String, String> failing = new HashMap<>();
 
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread = new Thread(this::run, "tailrace-router-trimmer");
@@ -107,9 +114,21 @@ public final class Trimmer implements AutoCloseable {
         return this;
     }
 
-    /** Trims once. */
+    /** Trims once. A topic that fails does not stop the others. */
     public void trim() {
-        topics.forEach(this::trim);
+        topics.forEach((topic, readers) -> {
+            try {
+                trim(topic, readers);
+                failing.remove(topic);
+            } catch (InterruptException stopping) {
+                throw stopping;
+            } catch (KafkaException failed) {
+                String why = failed.getMessage() + KafkaErrors.advice(failed);
+                if (!why.equals(failing.put(topic, why))) {
+                    LOG.warn("Topic {} is not trimmed and grows: {}", topic, why);
+                }
+            }
+        });
     }
 
     @Override
@@ -121,13 +140,9 @@ public final class Trimmer implements AutoCloseable {
     private void run() {
         try {
             while (!closing.await(EVERY.toMillis(), TimeUnit.MILLISECONDS)) {
-                try {
-                    trim();
-                } catch (KafkaException later) {
-                    LOG.debug("Not trimmed this time", later);
-                }
+                trim();
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException | InterruptException stopping) {
             Thread.currentThread().interrupt();
         }
     }
@@ -150,7 +165,12 @@ public final class Trimmer implements AutoCloseable {
             }
         }
         if (!deleted.isEmpty()) {
-            Ask.await(admin.deleteRecords(deleted).all());
+            try {
+                Ask.await(admin.deleteRecords(deleted).all());
+            } catch (TopicAuthorizationException denied) {
+                throw new TopicAuthorizationException("this user may not delete its records. "
+                        + KafkaErrors.grant("<broker>", "Delete", "--topic " + topic));
+            }
         }
     }
 
@@ -175,8 +195,7 @@ public final class Trimmer implements AutoCloseable {
         groups.addAll(readers.known());
         List<Map<TopicPartition, OffsetAndMetadata>> all = new ArrayList<>();
         for (String group : groups) {
-            Map<TopicPartition, OffsetAndMetadata> committed =
-                    Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+            Map<TopicPartition, OffsetAndMetadata> committed = committed(group);
             if (committed.isEmpty() && !readers.known().contains(group) && lost.add(group)) {
                 LOG.warn(
                         "Topic is not trimmed, a group that reads it has no offsets: topic={} group={}. Start its"
@@ -190,6 +209,15 @@ public final class Trimmer implements AutoCloseable {
             all.add(committed);
         }
         return all;
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> committed(String group) {
+        try {
+            return Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+        } catch (GroupAuthorizationException denied) {
+            throw new GroupAuthorizationException("this user may not see the offsets of a reader. "
+                    + KafkaErrors.grant("<broker>", "Describe", "--group " + group));
+        }
     }
 
     private List<TopicPartition> partitions(String topic) {

@@ -1,0 +1,227 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLEngine;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.authenticator.SaslClientCallbackHandler;
+import org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever;
+import org.apache.kafka.common.security.oauthbearer.JwtRetriever;
+import org.apache.kafka.common.security.oauthbearer.JwtRetrieverException;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Plug-ins that give a running Kafka client the current password, key store or OAuth secret at each new connection or token. They are
+ * public because Kafka instantiates them. A plug-in that the user has configured is never replaced.
+ */
+public final class Credentials {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
+
+    /** The setting that carries the {@link KafkaConfig} to the plug-ins. */
+    private static final String SOURCE = "tailrace.credentials";
+
+    private Credentials() {}
+
+    /**
+     * Permits the configured token endpoint and assertion files, unless the JVM has lists of its own. Kafka 4 uses only those that system
+     * properties list. For the command line; an application decides this for its JVM.
+     */
+    public static void allowConfiguredOAuth(KafkaConfig kafka) {
+        for (String kind : List.of("url", "file")) {
+            String named = kafka.properties().entrySet().stream()
+                    .filter(property -> property.getKey().matches(".*sasl\\.oauthbearer\\..*\\." + kind))
+                    .map(property -> property.getValue().strip())
+                    .collect(Collectors.joining(","));
+            if (!named.isEmpty()) {
+                System.getProperties().putIfAbsent("org.apache.kafka.sasl.oauthbearer.allowed." + kind + "s", named);
+            }
+        }
+    }
+
+    static void install(KafkaConfig kafka, Map<String, Object> settings) {
+        boolean oauth = mechanism(settings).equals("OAUTHBEARER")
+                && settings.containsKey(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL);
+        if (oauth) {
+            // Kafka's default handler ignores the endpoint and makes unsigned tokens.
+            settings.putIfAbsent(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS, OAuthBearerLoginCallbackHandler.class);
+        }
+        // A plug-in cannot tell which client of Kafka Streams it serves.
+        boolean perClient = settings.keySet().stream()
+                .anyMatch(name -> !SecurityCheck.reads(name) && SecurityCheck.reads(PropertyRules.bare(name)));
+        if (perClient || SecurityCheck.protocol(settings).equals("PLAINTEXT")) {
+            return;
+        }
+        settings.put(SOURCE, kafka);
+        settings.putIfAbsent(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, Stores.class);
+        if (oauth) {
+            settings.putIfAbsent(SaslConfigs.SASL_OAUTHBEARER_JWT_RETRIEVER_CLASS, Tokens.class);
+        } else if (usesPassword(settings) && kafka.fromFiles().containsKey(SecurityCheck.JAAS)) {
+            settings.put(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS, Passwords.class);
+        }
+    }
+
+    /** Whether Kafka's own classes log in with the user and password of the JAAS entry. */
+    static boolean usesPassword(Map<String, ?> settings) {
+        return mechanism(settings).matches("PLAIN|SCRAM-.*")
+                && String.valueOf(settings.get(SecurityCheck.JAAS)).strip().startsWith("org.apache.kafka.")
+                && !settings.containsKey(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS)
+                && !settings.containsKey(SaslConfigs.SASL_LOGIN_CLASS);
+    }
+
+    private static String mechanism(Map<String, ?> settings) {
+        return String.valueOf(settings.get(SaslConfigs.SASL_MECHANISM)).strip();
+    }
+
+    /** A client's parsed settings, with the texts from files read again. */
+    private static Map<String, Object> current(Map<String, ?> parsed) {
+        Map<String, Object> current = new HashMap<>(parsed);
+        if (parsed.get(SOURCE) instanceof KafkaConfig kafka) {
+            kafka.fromFiles().forEach((name, secret) -> {
+                if (parsed.get(name) instanceof Password) {
+                    current.put(name, new Password(secret.current().trim()));
+                } else if (parsed.get(name) instanceof String) {
+                    current.put(name, secret.current().trim());
+                }
+            });
+        }
+        return current;
+    }
+
+    private static Optional<AppConfigurationEntry> loginEntry(Map<String, ?> parsed) {
+        return SecurityCheck.loginEntry((Password) parsed.get(SecurityCheck.JAAS));
+    }
+
+    /** User and password for PLAIN and SCRAM. Used by one network thread. */
+    public static final class Passwords extends SaslClientCallbackHandler {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
+            super.configure(configs, mechanism, entries);
+            settings = configs;
+        }
+
+        @Override
+        public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
+            super.handle(callbacks);
+            loginEntry(current(settings)).ifPresent(entry -> {
+                for (Callback callback : callbacks) {
+                    if (callback instanceof NameCallback name
+                            && entry.getOptions().get("username") instanceof String user) {
+                        name.setName(user);
+                    } else if (callback instanceof PasswordCallback password
+                            && entry.getOptions().get("password") instanceof String text
+                            && !text.isEmpty()) {
+                        password.setPassword(text.toCharArray());
+                    }
+                }
+            });
+        }
+    }
+
+    /** Fetches each OAuth token with the current client secret. Used by one thread at a time. */
+    public static final class Tokens implements JwtRetriever {
+        private Map<String, ?> settings = Map.of();
+        private List<AppConfigurationEntry> firstEntries = List.of();
+
+        @Override
+        public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
+            settings = configs;
+            firstEntries = entries;
+            // A wrong setting is reported when the client is made.
+            Utils.closeQuietly(retriever(), "token retriever");
+        }
+
+        @Override
+        public String retrieve() {
+            try (JwtRetriever retriever = retriever()) {
+                return retriever.retrieve();
+            } catch (IOException | ConfigException failed) {
+                throw new JwtRetrieverException(failed);
+            }
+        }
+
+        private JwtRetriever retriever() {
+            Map<String, Object> now = current(settings);
+            JwtRetriever retriever = new DefaultJwtRetriever();
+            retriever.configure(
+                    now, "OAUTHBEARER", loginEntry(now).map(List::of).orElse(firstEntries));
+            return retriever;
+        }
+    }
+
+    /** Loads key store and trust store again when their content has changed. Thread-safe. */
+    public static final class Stores extends DefaultSslEngineFactory {
+        private Map<String, ?> settings = Map.of();
+        private List<Object> seen = List.of();
+        private @Nullable DefaultSslEngineFactory reloaded;
+
+        @Override
+        public synchronized void configure(Map<String, ?> configs) {
+            settings = configs;
+            seen = contents(configs);
+            super.configure(configs);
+        }
+
+        @Override
+        public synchronized SSLEngine createClientSslEngine(String host, int port, String identification) {
+            Map<String, Object> now = current(settings);
+            List<Object> contents = contents(now);
+            if (!contents.equals(seen)) {
+                seen = contents;
+                try {
+                    DefaultSslEngineFactory next = new DefaultSslEngineFactory();
+                    next.configure(now);
+                    reloaded = next;
+                } catch (KafkaException unusable) {
+                    LOG.warn(
+                            "The changed stores of kafka.properties.ssl.* cannot be loaded, the previous ones stay in use: {}",
+                            KafkaErrors.reason(unusable));
+                }
+            }
+            return reloaded == null
+                    ? super.createClientSslEngine(host, port, identification)
+                    : reloaded.createClientSslEngine(host, port, identification);
+        }
+
+        private static List<Object> contents(Map<String, ?> parsed) {
+            List<Object> contents = new ArrayList<>();
+            contents.add(new HashMap<>(parsed));
+            for (String key :
+                    List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG)) {
+                if (parsed.get(key) instanceof String file) {
+                    try {
+                        contents.add(ByteBuffer.wrap(Files.readAllBytes(Path.of(file))));
+                    } catch (IOException unreadable) {
+                        contents.add(file);
+                    }
+                }
+            }
+            return contents;
+        }
+    }
+}

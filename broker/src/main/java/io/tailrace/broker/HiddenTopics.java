@@ -1,0 +1,50 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports topics that the user may not describe. Kafka leaves them out of a listing without an error. For one thread. */
+public final class HiddenTopics {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HiddenTopics.class);
+
+    private final Set<String> reported = new HashSet<>();
+
+    /**
+     * Logs each hidden topic once, and again if it was visible in between.
+     *
+     * @param wanted topics that the reader needs if they exist
+     * @param listed what the cluster lists
+     */
+    public void report(Admin admin, KafkaConfig kafka, String reader, Stream<String> wanted, Set<String> listed) {
+        reported.removeAll(listed);
+        List<String> absent = wanted.filter(topic -> !listed.contains(topic) && !reported.contains(topic))
+                .toList();
+        if (absent.isEmpty()) {
+            return;
+        }
+        admin.describeTopics(absent).topicNameValues().forEach((topic, answer) -> {
+            try {
+                Ask.await(answer);
+            } catch (TopicAuthorizationException hidden) {
+                reported.add(topic);
+                LOG.warn(
+                        "{} may not describe topic {}; events there are not handled. {}",
+                        reader,
+                        topic,
+                        KafkaErrors.grant(kafka.bootstrapServers(), "Read", "--topic " + topic));
+            } catch (UnknownTopicOrPartitionException | InvalidTopicException missing) {
+                LOG.trace("Topic {} does not exist", topic, missing);
+            }
+        });
+    }
+}

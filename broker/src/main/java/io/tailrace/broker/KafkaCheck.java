@@ -1,0 +1,146 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.Problem;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds what is wrong with the section {@code kafka} without connecting. Messages name keys and files, never other values. */
+public final class KafkaCheck {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaCheck.class);
+    private static final String PREFIX = "kafka.properties.";
+
+    /** Warnings that this process has logged. */
+    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+    private KafkaCheck() {}
+
+    /**
+     * Checks before a start, and logs each warning once a process.
+     *
+     * @throws StartRefused with all problems
+     */
+    public static void require(KafkaConfig kafka, ConfigDef... further) {
+        List<Problem> problems = problems(kafka, further);
+        if (!problems.isEmpty()) {
+            throw new StartRefused(problems.stream().map(Problem::toString).toList());
+        }
+        warnings(kafka).stream().filter(WARNED::add).forEach(LOG::warn);
+    }
+
+    /** One sentence for each property that does not reach all clients. */
+    public static List<String> warnings(KafkaConfig kafka) {
+        List<String> warnings = new ArrayList<>();
+        new TreeMap<>(kafka.properties()).forEach((name, value) -> {
+            PropertyRules.Rule rule = PropertyRules.of(name);
+            if (rule.effect() != PropertyRules.Effect.REFUSED && rule.objectsTo(value)) {
+                warnings.add(PREFIX + name + " " + rule.message());
+            }
+        });
+        return warnings;
+    }
+
+    /**
+     * What a start refuses.
+     *
+     * @param further definitions besides those of producer, consumer and admin client
+     */
+    public static List<Problem> problems(KafkaConfig kafka, ConfigDef... further) {
+        List<Problem> problems = new ArrayList<>();
+        if (!ListenerProbe.areAddresses(kafka.bootstrapServers())) {
+            problems.add(new Problem(
+                    "kafka.bootstrap-servers",
+                    OptionalInt.empty(),
+                    "must be host:port, or several with commas between them"));
+        }
+        Map<String, ConfigDef.ConfigKey> keys = new HashMap<>();
+        Stream.concat(
+                        Stream.of(further),
+                        Stream.of(
+                                AdminClientConfig.configDef(), ConsumerConfig.configDef(), ProducerConfig.configDef()))
+                .forEach(definition -> keys.putAll(definition.configKeys()));
+        Map<String, String> properties = new TreeMap<>(kafka.currentProperties());
+        // Kafka's providers fill in values only when a client is made.
+        boolean valuesKnown = !properties.containsKey("config.providers");
+        properties.forEach((name, value) -> {
+            PropertyRules.Rule rule = PropertyRules.of(name);
+            ConfigDef.ConfigKey key = keys.get(PropertyRules.bare(name));
+            if (rule.effect() == PropertyRules.Effect.REFUSED && rule.objectsTo(value)) {
+                problems.add(problem(name, rule.message()));
+            } else if (valuesKnown && key != null && rule.passes(value)) {
+                invalid(name, key, value).ifPresent(why -> problems.add(problem(name, why)));
+            }
+        });
+        if (valuesKnown
+                && problems.stream()
+                        .noneMatch(problem -> SecurityCheck.reads(problem.key().replace(PREFIX, "")))) {
+            problems.addAll(SecurityCheck.problems(properties));
+        }
+        return problems;
+    }
+
+    static Problem problem(String property, String message) {
+        return new Problem(PREFIX + property, OptionalInt.empty(), message);
+    }
+
+    private static Optional<String> invalid(String name, ConfigDef.ConfigKey key, String value) {
+        try {
+            Object parsed = ConfigDef.parseType(key.name, value, key.type);
+            if (parsed instanceof List<?> elements) {
+                // Kafka drops duplicates before it validates.
+                parsed = elements.stream().distinct().toList();
+            }
+            if (key.validator != null) {
+                key.validator.ensureValid(key.name, parsed);
+            }
+            return parsed instanceof List<?> classes
+                            && Set.of("interceptor.classes", "metric.reporters").contains(key.name)
+                    ? unusablePlugin(name, classes)
+                    : Optional.empty();
+        } catch (ConfigException invalid) {
+            return Optional.of(
+                    key.type == ConfigDef.Type.CLASS
+                            ? "names a class that is not on the class path"
+                            : "must be of type " + key.type.name().toLowerCase(Locale.ROOT)
+                                    + (key.validator == null ? "" : ": " + key.validator));
+        }
+    }
+
+    private static Optional<String> unusablePlugin(String name, List<?> classes) {
+        for (Object each : classes) {
+            try {
+                Class<?> plugin = Utils.loadClass(each.toString(), Object.class);
+                if (name.equals("interceptor.classes")
+                        && !(ProducerInterceptor.class.isAssignableFrom(plugin)
+                                && ConsumerInterceptor.class.isAssignableFrom(plugin))) {
+                    return Optional.of(
+                            "goes to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor");
+                }
+            } catch (ClassNotFoundException missing) {
+                return Optional.of("names a class that is not on the class path");
+            }
+        }
+        return Optional.empty();
+    }
+}

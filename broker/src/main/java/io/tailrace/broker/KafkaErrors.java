@@ -1,0 +1,190 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.security.auth.login.LoginException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
+
+/** Describes an error of a Kafka client: the cause in Kafka's words, then the key or command that fixes it. */
+public final class KafkaErrors {
+
+    private static final String ANY_OPERATION = "<see docs/run/rights.md>";
+    private static final Pattern SECRET_OPTION =
+            Pattern.compile("(?i)(?:password|secret)\\w*\\s*=\\s*[\"']?([^\"';]+)");
+
+    /** A client cannot be made. The message is complete; the cause is dropped, because Kafka's messages may quote secrets. */
+    static final class ClientNotMade extends KafkaException {
+        private static final long serialVersionUID = 1L;
+
+        final boolean needsOperator;
+
+        ClientNotMade(String message, boolean needsOperator) {
+            super(message);
+            this.needsOperator = needsOperator;
+        }
+    }
+
+    private KafkaErrors() {}
+
+    /** A sentence for health and log. After a timeout it probes the bootstrap servers, which may take seconds. */
+    public static String describe(Throwable error, KafkaConfig kafka) {
+        return describe(error, kafka, ANY_OPERATION);
+    }
+
+    /**
+     * The same where the caller knows what the client did.
+     *
+     * @param operation on topics, as {@code kafka-acls.sh} names it
+     */
+    public static String describe(Throwable error, KafkaConfig kafka, String operation) {
+        String reason = masked(reason(error), kafka.currentProperties());
+        if (has(error, ClientNotMade.class)) {
+            return reason;
+        }
+        if (has(error, TimeoutException.class)) {
+            return "Kafka does not answer: " + reason
+                    + diagnose(kafka).map(why -> ". " + why).orElse("");
+        }
+        return (Failures.needsOperator(error) ? "Kafka cannot be used: " : "A call to Kafka failed: ")
+                + reason
+                + advice(error, kafka.bootstrapServers(), operation);
+    }
+
+    /** Why calls time out although a bootstrap server is running; empty if none is. */
+    public static Optional<String> diagnose(KafkaConfig kafka) {
+        return ListenerProbe.diagnose(kafka);
+    }
+
+    /** The fix, to append to a message where the configuration is not at hand; empty if none is known. */
+    public static String advice(Throwable error) {
+        return advice(error, "<broker>", ANY_OPERATION);
+    }
+
+    /**
+     * The sentence that names the command for a missing right.
+     *
+     * @param resource such as {@code --topic orders}
+     */
+    public static String grant(String servers, String operation, String resource) {
+        return "Grant it: kafka-acls.sh --bootstrap-server %s --add --allow-principal User:<of this process> --operation %s %s"
+                .formatted(servers, operation, resource);
+    }
+
+    static KafkaException notMade(KafkaException error, Map<String, Object> settings) {
+        String reason = masked(reason(error), settings);
+        boolean needsOperator = true;
+        if (reason.contains("No resolvable bootstrap")) {
+            reason = "no host of kafka.bootstrap-servers (%s) can be resolved. Check the names and DNS"
+                    .formatted(settings.get("bootstrap.servers"));
+            needsOperator = false;
+        } else if (SecurityCheck.protocol(settings).startsWith("SASL")
+                && settings.get(SecurityCheck.JAAS) instanceof String jaas
+                && SecurityCheck.loginEntry(new Password(jaas)).isEmpty()) {
+            reason = "kafka.properties.sasl.jaas.config is no valid JAAS entry";
+        } else if (has(error, LoginException.class)) {
+            reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
+            needsOperator = false;
+        } else if (Failures.needsOperator(error) || !has(error, IOException.class)) {
+            reason += ". Check kafka.properties";
+        } else {
+            needsOperator = false;
+        }
+        return new ClientNotMade("A Kafka client cannot be made: " + reason, needsOperator);
+    }
+
+    /** The innermost message, without its full stop. */
+    static String reason(Throwable error) {
+        return Failures.causes(error)
+                .flatMap(cause -> Stream.ofNullable(cause.getMessage()))
+                .reduce((outer, inner) -> inner)
+                .orElse(error.toString())
+                .replaceFirst("\\.$", "");
+    }
+
+    static String masked(String message, Map<String, ?> properties) {
+        List<String> secrets = new ArrayList<>();
+        properties.forEach((name, value) -> {
+            if (value instanceof String text && name.matches(".*(password|secret|passphrase|\\.key|jaas\\.config)")) {
+                secrets.add(text);
+                SECRET_OPTION.matcher(text).results().forEach(option -> secrets.add(option.group(1)));
+            }
+        });
+        String masked = message;
+        for (String secret : secrets) {
+            // Whole words only: a password may be equal to a part of a topic's name.
+            masked = secret.isBlank()
+                    ? masked
+                    : masked.replaceAll("(?<![\\w.-])" + Pattern.quote(secret) + "(?![.-]?\\w)", "***");
+        }
+        return masked;
+    }
+
+    private static String advice(Throwable error, String servers, String operation) {
+        if (has(error, SslAuthenticationException.class)) {
+            return ". " + tlsAdvice(reason(error));
+        }
+        if (has(error, UnsupportedSaslMechanismException.class)) {
+            return ". Check kafka.properties.sasl.mechanism";
+        }
+        if (has(error, IllegalSaslStateException.class)) {
+            return ". The listener expects no SASL login: check kafka.properties.security.protocol";
+        }
+        if (has(error, AuthenticationException.class)) {
+            return ". Check the credentials in kafka.properties.sasl.jaas.config";
+        }
+        return Failures.causes(error)
+                .filter(AuthorizationException.class::isInstance)
+                .findFirst()
+                .filter(denied -> !reason(denied).contains("kafka-acls"))
+                .map(denied -> ". " + grantFor(denied, servers, operation))
+                .orElse("");
+    }
+
+    private static String tlsAdvice(String reason) {
+        if (reason.matches("(?s).*No (subject alternative|name matching).*")) {
+            return "The broker's certificate is for another host: check kafka.bootstrap-servers and the broker's advertised.listeners";
+        }
+        if (reason.contains("Received fatal alert")) {
+            return "The broker refuses the TLS handshake: check the client certificate in kafka.properties.ssl.keystore.location, and ssl.enabled.protocols";
+        }
+        return "The broker's certificate must be valid, and its authority must be in kafka.properties.ssl.truststore.location";
+    }
+
+    private static String grantFor(Throwable denied, String servers, String operation) {
+        if (denied instanceof TopicAuthorizationException topics) {
+            Set<String> names = new TreeSet<>(topics.unauthorizedTopics());
+            return grant(
+                    servers, operation, "--topic " + (names.isEmpty() ? "<topic>" : String.join(" --topic ", names)));
+        }
+        String prefixed = "<namespace> --resource-pattern-type prefixed";
+        if (denied instanceof GroupAuthorizationException group) {
+            return grant(servers, "Read", "--group " + Objects.requireNonNullElse(group.groupId(), prefixed));
+        }
+        return denied instanceof TransactionalIdAuthorizationException
+                ? grant(servers, "Write", "--transactional-id " + prefixed)
+                : "The rights of each part are listed in docs/run/rights.md";
+    }
+
+    private static boolean has(Throwable error, Class<? extends Throwable> type) {
+        return Failures.causes(error).anyMatch(type::isInstance);
+    }
+}

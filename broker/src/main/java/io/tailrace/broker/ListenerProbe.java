@@ -1,0 +1,78 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Asks a bootstrap server which security protocol it speaks. Kafka's clients report a wrong protocol only as a timeout. The probe sends
+ * one SaslHandshake request without credentials.
+ */
+final class ListenerProbe {
+
+    private static final int TIMEOUT_MILLIS = 1000;
+    private static final int MOST_SERVERS = 3;
+
+    /** Size 12, API key 17, version 1, correlation id 1, empty client id, empty mechanism. */
+    private static final byte[] HANDSHAKE = {0, 0, 0, 12, 0, 17, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0};
+
+    private static final int TLS_ALERT = 0x1503;
+    private static final int UNSUPPORTED_SASL_MECHANISM = 33;
+
+    private ListenerProbe() {}
+
+    static boolean areAddresses(String servers) {
+        return addresses(servers).findAny().isPresent()
+                && addresses(servers)
+                        .allMatch(address -> address.matches(".+:\\d{1,5}")
+                                && Utils.getHost(address) != null
+                                && Utils.getPort(address) <= 0xffff);
+    }
+
+    /** Why a server that is running may not answer the clients; empty if none answers the probe. */
+    static Optional<String> diagnose(KafkaConfig kafka) {
+        return addresses(kafka.bootstrapServers())
+                .filter(ListenerProbe::areAddresses)
+                .limit(MOST_SERVERS)
+                .flatMap(address -> ask(address, SecurityCheck.protocol(kafka.properties())).stream())
+                .findFirst();
+    }
+
+    private static Stream<String> addresses(String servers) {
+        return Stream.of(servers.split(",", -1)).map(String::strip).filter(address -> !address.isEmpty());
+    }
+
+    private static Optional<String> ask(String address, String configured) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.getOutputStream().write(HANDSHAKE);
+            DataInputStream answer = new DataInputStream(socket.getInputStream());
+            List<String> spoken;
+            if (answer.readInt() >>> Short.SIZE == TLS_ALERT) {
+                spoken = List.of("SSL", "SASL_SSL");
+            } else if (answer.readInt() == 1) {
+                spoken = List.of(answer.readShort() == UNSUPPORTED_SASL_MECHANISM ? "SASL_PLAINTEXT" : "PLAINTEXT");
+            } else {
+                return Optional.of(address + " is no Kafka listener. Check kafka.bootstrap-servers");
+            }
+            if (!spoken.contains(configured)) {
+                return Optional.of("%s speaks %s, but kafka.properties.security.protocol is %s"
+                        .formatted(address, String.join(" or ", spoken), configured));
+            }
+            return Optional.of(
+                    address + " is running. Check that all brokers can be reached at their advertised.listeners"
+                            + (configured.equals("SSL")
+                                    ? ", and whether kafka.properties.security.protocol must be SASL_SSL"
+                                    : ""));
+        } catch (IOException silent) {
+            return Optional.empty();
+        }
+    }
+}

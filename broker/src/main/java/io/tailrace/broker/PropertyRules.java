@@ -1,0 +1,168 @@
+package io.tailrace.broker;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigDef;
+
+/** What Tailrace does with each property of Kafka's producer, consumer, admin client and Streams in {@code kafka.properties}. */
+public final class PropertyRules {
+
+    /** Kafka Streams gives a property with such a prefix to one of its clients. */
+    private static final Pattern CLIENT_PREFIX =
+            Pattern.compile("^(producer|admin|(main\\.|restore\\.|global\\.)?consumer)\\.");
+
+    /** Families that are passed whole, except for the members that the table names. */
+    private static final Pattern FAMILIES = Pattern.compile("(topic|client\\.tag|config\\.providers)\\..+");
+
+    /** Settings of TLS and SASL are all passed; no guarantee rests on one. */
+    private static final Set<String> SECURITY =
+            new ConfigDef().withClientSslSupport().withClientSaslSupport().names();
+
+    private static final String NO_VALUE = "(?!)";
+
+    private static final String PASSED = """
+            acceptable.recovery.lag allow.os.group.write.access application.server auto.commit.interval.ms
+            buffered.records.per.partition built.in.metrics.version check.crcs client.dns.lookup client.id
+            client.rack compression.gzip.level compression.lz4.level compression.type compression.zstd.level
+            config.providers connections.max.idle.ms enable.metrics.push exclude.internal.topics fetch.min.bytes
+            heartbeat.interval.ms interceptor.classes internal.throw.on.fetch.stable.offset.unsupported
+            log.summary.interval.ms max.poll.interval.ms max.warmup.replicas metadata.max.idle.ms
+            metadata.recovery.rebootstrap.trigger.ms metadata.recovery.strategy metric.reporters metrics.num.samples
+            metrics.recording.level metrics.sample.window.ms num.standby.replicas
+            partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms
+            probing.rebalance.interval.ms processing.exception.handler.global.enabled processor.wrapper.class
+            rack.aware.assignment.non_overlap_cost rack.aware.assignment.strategy rack.aware.assignment.tags
+            rack.aware.assignment.traffic_cost receive.buffer.bytes reconnect.backoff.max.ms reconnect.backoff.ms
+            repartition.purge.interval.ms retry.backoff.max.ms retry.backoff.ms security.protocol security.providers
+            send.buffer.bytes session.timeout.ms socket.connection.setup.timeout.max.ms
+            socket.connection.setup.timeout.ms state.cleanup.delay.ms task.assignor.class task.timeout.ms
+            topology.optimization upgrade.from window.size.ms windowed.inner.class.serde
+            windowstore.changelog.additional.retention.ms
+            """;
+
+    private static final String PARTLY_PASSED = """
+            batch.size buffer.memory default.api.timeout.ms delivery.timeout.ms fetch.max.bytes fetch.max.wait.ms
+            group.instance.id linger.ms max.block.ms max.partition.fetch.bytes max.poll.records max.request.size
+            metadata.max.age.ms partition.assignment.strategy request.timeout.ms transaction.timeout.ms
+            """;
+
+    private static final String IGNORED = """
+            cache.max.bytes.buffering default.client.supplier default.deserialization.exception.handler
+            default.dsl.store default.key.serde default.list.key.serde.inner default.list.key.serde.type
+            default.list.value.serde.inner default.list.value.serde.type default.timestamp.extractor
+            default.value.serde deserialization.exception.handler dsl.store.format dsl.store.suppliers.class
+            ensure.explicit.internal.resource.naming group.id key.deserializer key.serializer max.task.idle.ms
+            poll.ms rocksdb.config.setter state.cleanup.dir.max.age.ms statestore.cache.max.bytes
+            topic.cleanup.policy topic.compression.type topic.delete.retention.ms
+            topic.unclean.leader.election.enable value.deserializer value.serializer
+            """;
+
+    private static final Rule PASS = new Rule(Effect.PASSED, NO_VALUE, "");
+    private static final Map<String, Rule> RULES = new HashMap<>();
+
+    static {
+        add(PASSED, PASS);
+        add(
+                PARTLY_PASSED,
+                new Rule(Effect.PASSED, NO_VALUE, "applies only to the clients that need no value of their own"));
+        add(IGNORED, new Rule(Effect.IGNORED, NO_VALUE, "is ignored: Tailrace sets it"));
+        fixed("acks", "all");
+        fixed("enable.idempotence", "true");
+        fixed("isolation.level", "read_committed");
+        fixed("enable.auto.commit allow.auto.create.topics", "false");
+        fixed("auto.offset.reset", "none");
+        fixed("group.protocol", "classic");
+        setBy("bootstrap.servers", "kafka.bootstrap-servers");
+        setBy("application.id", "namespace");
+        setBy("processing.guarantee", "router.guarantee");
+        setBy("commit.interval.ms", "router.commit-interval");
+        setBy("num.stream.threads", "router.threads");
+        setBy("state.dir", "router.state-directory");
+        setBy("replication.factor", "topics.replication");
+        setBy("topic.min.insync.replicas", "topics.min-insync-replicas");
+        setBy("topic.max.message.bytes", "topics.max-message-bytes");
+        refused("partitioner.class", NO_VALUE, "the order of a key needs Kafka's built-in partitioning by key");
+        refused("partitioner.ignore.keys", "false", "it spreads one key over partitions, which breaks its order");
+        refused("retries", "(?!0+$).*", "an idempotent producer needs retries");
+        refused("max.in.flight.requests.per.connection", "[1-5]", "an idempotent producer allows 1 to 5");
+        refused("transactional.id", NO_VALUE, "producers with one id fence each other; ids are made from namespace");
+        refused("transaction.two.phase.commit.enable", "false", "the transaction of a crashed process must time out");
+        refused("bootstrap.controllers", "", "Tailrace connects to the brokers in kafka.bootstrap-servers");
+        refused(
+                "group.remote.assignor share.acknowledgement.mode share.acquire.mode",
+                NO_VALUE,
+                "Tailrace uses classic consumer groups");
+        refused(
+                "production.exception.handler default.production.exception.handler processing.exception.handler",
+                "org\\.apache\\.kafka\\.streams\\.errors\\.(DefaultProduction|LogAndFailProcessing)ExceptionHandler",
+                "a handler that continues after an error loses rows");
+        refused(
+                "errors.dead.letter.queue.topic.name",
+                NO_VALUE,
+                "the router writes its own dead letters, with secrets redacted");
+    }
+
+    enum Effect {
+        PASSED,
+        IGNORED,
+        REFUSED
+    }
+
+    /**
+     * One row of the table.
+     *
+     * @param harmless regular expression of the values that need no message
+     * @param message follows the name of the property; empty if there is nothing to say
+     */
+    record Rule(Effect effect, String harmless, String message) {
+
+        boolean objectsTo(String value) {
+            return !message.isEmpty() && !value.strip().matches("(?i)" + harmless);
+        }
+
+        boolean passes(String value) {
+            return effect == Effect.PASSED || (effect == Effect.REFUSED && !objectsTo(value));
+        }
+    }
+
+    private PropertyRules() {}
+
+    /** Whether the table classifies a property, with or without a prefix of Kafka Streams. */
+    public static boolean classifies(String name) {
+        return RULES.containsKey(bare(name))
+                || SECURITY.contains(bare(name))
+                || FAMILIES.matcher(bare(name)).matches();
+    }
+
+    /** Unknown properties are passed: plug-ins read their own. */
+    static Rule of(String name) {
+        return classifies(name)
+                ? RULES.getOrDefault(bare(name), PASS)
+                : new Rule(
+                        Effect.PASSED, NO_VALUE, "is no property of Kafka's Java clients; only a plug-in can use it");
+    }
+
+    static String bare(String name) {
+        return CLIENT_PREFIX.matcher(name).replaceFirst("");
+    }
+
+    private static void fixed(String names, String value) {
+        add(names, new Rule(Effect.IGNORED, value, "is ignored: Tailrace uses " + value));
+    }
+
+    private static void setBy(String name, String key) {
+        add(name, new Rule(Effect.IGNORED, NO_VALUE, "is ignored: set " + key + " instead"));
+    }
+
+    private static void refused(String names, String harmless, String reason) {
+        add(names, new Rule(Effect.REFUSED, harmless, "cannot be used: " + reason + ". Remove it"));
+    }
+
+    private static void add(String names, Rule rule) {
+        for (String name : names.strip().split("\\s+", -1)) {
+            RULES.put(name, rule);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.tailrace.broker;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.CreateTopicsResult;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.internals.KafkaFutureImpl;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates topics on clusters that refuse some topic settings. Refusals are free text, so the accepted settings are found by dry runs. A
+ * refused setting is left out if the value that the cluster gives the topic keeps the guarantees. Thread-safe.
+ */
+final class TopicCreation {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TopicCreation.class);
+
+    /** Exact classes: errors of rights and replication are subclasses of one of them. */
+    private static final Set<Class<?>> REFUSALS =
+            Set.of(PolicyViolationException.class, InvalidConfigurationException.class, InvalidRequestException.class);
+
+    /** Settings that this process has reported as left out. */
+    private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
+
+    private final Admin admin;
+    private final CreateTopicsOptions options;
+
+    TopicCreation(Admin admin, CreateTopicsOptions options) {
+        this.admin = admin;
+        this.options = options;
+    }
+
+    /** As {@link Admin#createTopics}; the result tells only whether each topic was made. */
+    CreateTopicsResult create(Collection<NewTopic> topics) {
+        Map<String, KafkaFuture<Void>> first =
+                admin.createTopics(topics, options).values();
+        Map<String, KafkaFuture<CreateTopicsResult.TopicMetadataAndConfig>> results = new HashMap<>();
+        for (NewTopic topic : topics) {
+            KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result = new KafkaFutureImpl<>();
+            results.put(topic.name(), result);
+            KafkaFuture<Void> answer = Objects.requireNonNull(first.get(topic.name()));
+            answer.whenComplete((nothing, failed) -> {
+                if (failed == null || !isRefusal(failed)) {
+                    finish(topic, answer, result);
+                } else {
+                    // The admin client's thread must not wait for its own answers.
+                    Thread thread = new Thread(() -> finish(topic, answer, result), "tailrace-topic-creation");
+                    thread.setDaemon(true);
+                    thread.start();
+                }
+            });
+        }
+        return new CreateTopicsResult(results) {};
+    }
+
+    private void finish(
+            NewTopic topic,
+            KafkaFuture<Void> answer,
+            KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result) {
+        try {
+            refusal(answer).ifPresent(refusal -> createWithFewer(topic, refusal));
+            result.complete(new CreateTopicsResult.TopicMetadataAndConfig(new ApiException("not asked for")));
+        } catch (RuntimeException failed) {
+            result.completeExceptionally(failed);
+        }
+    }
+
+    private void createWithFewer(NewTopic topic, KafkaException refusal) {
+        Set<String> all = new TreeSet<>(topic.configs().keySet());
+        // A policy may also require a setting, so leaving out all is not the only start.
+        Set<String> leftOut = new TreeSet<>(Stream.of(
+                        Stream.of(all),
+                        all.stream().map(one -> without(all, one)),
+                        all.stream().map(Set::of))
+                .flatMap(each -> each)
+                .filter(each -> refusal(dryRun(topic, each).all()).isEmpty())
+                .findFirst()
+                .orElseThrow(() -> refusal));
+        for (String setting : List.copyOf(leftOut)) {
+            if (refusal(dryRun(topic, without(leftOut, setting)).all()).isEmpty()) {
+                leftOut.remove(setting);
+            }
+        }
+        Config effective = effective(topic, leftOut);
+        for (String setting : leftOut) {
+            String wanted = Objects.requireNonNull(topic.configs().get(setting));
+            ConfigEntry entry = effective.get(setting);
+            String value = entry == null ? null : entry.value();
+            if (!TopicSpec.mayLeaveOut(setting, wanted, value)) {
+                throw new PolicyViolationException(
+                        "the cluster refuses %s=%s (%s), and its own value (%s) could lose or refuse rows. Have the setting allowed%s"
+                                .formatted(
+                                        setting,
+                                        wanted,
+                                        KafkaErrors.reason(refusal(dryRun(topic, without(leftOut, setting))
+                                                        .all())
+                                                .orElse(refusal)),
+                                        value == null ? "unknown" : value,
+                                        TopicSpec.otherFix(setting, wanted)));
+            }
+        }
+        Ask.await(admin.createTopics(List.of(reduced(topic, leftOut)), options).all());
+        leftOut.stream()
+                .filter(REPORTED::add)
+                .forEach(setting -> LOG.warn(
+                        "This cluster refuses the topic setting {}; topics are made with the cluster's own value",
+                        setting));
+    }
+
+    private Config effective(NewTopic topic, Set<String> leftOut) {
+        try {
+            return Ask.await(dryRun(topic, leftOut).config(topic.name()));
+        } catch (TopicAuthorizationException | UnsupportedVersionException unknown) {
+            return new Config(List.of());
+        }
+    }
+
+    private CreateTopicsResult dryRun(NewTopic topic, Set<String> leftOut) {
+        return admin.createTopics(
+                List.of(reduced(topic, leftOut)),
+                new CreateTopicsOptions().validateOnly(true).timeoutMs(options.timeoutMs()));
+    }
+
+    private static Optional<KafkaException> refusal(KafkaFuture<Void> answer) {
+        try {
+            Ask.await(answer);
+            return Optional.empty();
+        } catch (KafkaException failed) {
+            if (!isRefusal(failed)) {
+                throw failed;
+            }
+            return Optional.of(failed);
+        }
+    }
+
+    private static boolean isRefusal(Throwable failed) {
+        return Failures.causes(failed).anyMatch(cause -> REFUSALS.contains(cause.getClass()));
+    }
+
+    private static NewTopic reduced(NewTopic topic, Set<String> leftOut) {
+        Map<String, String> settings = new TreeMap<>(topic.configs());
+        settings.keySet().removeAll(leftOut);
+        return new NewTopic(topic.name(), topic.numPartitions(), topic.replicationFactor()).configs(settings);
+    }
+
+    private static Set<String> without(Set<String> settings, String one) {
+        Set<String> rest = new TreeSet<>(settings);
+        rest.remove(one);
+        return rest;
+    }
+}
