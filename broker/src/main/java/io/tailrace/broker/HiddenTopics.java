@@ -4,7 +4,6 @@ import io.tailrace.contract.config.KafkaConfig;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -22,12 +21,13 @@ public final class HiddenTopics {
     /**
      * Logs each hidden topic once, and again if it was visible in between.
      *
-     * @param wanted topics that the reader needs if they exist
+     * @param wanted topics that the subscription needs if they exist
      * @param listed what the cluster lists
      */
-    public void report(Admin admin, KafkaConfig kafka, String reader, Stream<String> wanted, Set<String> listed) {
+    public void report(Admin admin, KafkaConfig kafka, String subscription, List<String> wanted, Set<String> listed) {
         reported.removeAll(listed);
-        List<String> absent = wanted.filter(topic -> !listed.contains(topic) && !reported.contains(topic))
+        List<String> absent = wanted.stream()
+                .filter(topic -> !listed.contains(topic) && !reported.contains(topic))
                 .toList();
         if (absent.isEmpty()) {
             return;
@@ -38,8 +38,8 @@ public final class HiddenTopics {
             } catch (TopicAuthorizationException hidden) {
                 reported.add(topic);
                 LOG.warn(
-                        "{} may not describe topic {}; events there are not handled. {}",
-                        reader,
+                        "Subscription {} may not describe topic {}; events there are not handled. {}",
+                        subscription,
                         topic,
                         KafkaErrors.grant(kafka.bootstrapServers(), "Read", "--topic " + topic));
             } catch (UnknownTopicOrPartitionException | InvalidTopicException missing) {

@@ -25,7 +25,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds what is wrong with the section {@code kafka} without connecting. Messages name keys and files, never other values. */
+/** Finds what is wrong with {@code kafka.properties} without connecting. Messages name keys and files, never other values. */
 public final class KafkaCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaCheck.class);
@@ -68,12 +68,7 @@ public final class KafkaCheck {
      */
     public static List<Problem> problems(KafkaConfig kafka, ConfigDef... further) {
         List<Problem> problems = new ArrayList<>();
-        if (!ListenerProbe.areAddresses(kafka.bootstrapServers())) {
-            problems.add(new Problem(
-                    "kafka.bootstrap-servers",
-                    OptionalInt.empty(),
-                    "must be host:port, or several with commas between them"));
-        }
+
         Map<String, ConfigDef.ConfigKey> keys = new HashMap<>();
         Stream.concat(
                         Stream.of(further),
@@ -98,6 +93,11 @@ public final class KafkaCheck {
             problems.addAll(SecurityCheck.problems(properties));
         }
         return problems;
+    }
+
+    /** Whether a problem is about a store or a class, which another machine may have. */
+    public static boolean dependsOnMachine(Problem problem) {
+        return problem.key().endsWith("store.location") || problem.message().endsWith("class path");
     }
 
     static Problem problem(String property, String message) {

@@ -1,15 +1,15 @@
 package io.tailrace.broker;
 
-import org.apache.kafka.common.KafkaException;
-import java.util.concurrent.CompletableFuture;
 import java.time.Duration;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import java.util.Map;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.AuthenticationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthenticationException;
 
 /**
  * A producer without transactions that recovers from a refused login. Kafka's producer never gets its producer id if its first login is
@@ -17,52 +17,58 @@ import org.apache.kafka.clients.producer.Callback;
  */
 public final class LastingProducer {
 
-private final Map<String, Object> settings;
-private volatile boolean hasWritten;
+    private final Map<String, Object> settings;
+    private volatile boolean hasWritten;
 
-// Guarded by this.
-private KafkaProducer<byte[], byte[]> producer;
-private boolean refused;
-private boolean closed;
+    // Guarded by this.
+    private KafkaProducer<byte[], byte[]> producer;
+    private boolean refused;
+    private boolean closed;
 
-/** Connects in the background. */
-public LastingProducer(Map<String, Object> settings) {
-this.settings = Map.copyOf(settings);
-this.producer = Clients.producer(settings);
-}
+    /** Connects in the background. */
+    public LastingProducer(Map<String, Object> settings) {
+        this.settings = Map.copyOf(settings);
+        this.producer = Clients.producer(settings);
+    }
 
-/** As {@link KafkaProducer#send(ProducerRecord, Callback)}. */
-public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
-KafkaProducer<byte[], byte[]> used = current();
-try {
-return used.send(record, (written, failure) -> {
-if (failure == null) { hasWritten = true; } else { failed(used, failure); }
-callback.onCompletion(written, failure);
-});
-} catch (KafkaException failure) {
-failed(used, failure);
-throw failure;
-}
-}
+    /** As {@link KafkaProducer#send(ProducerRecord, Callback)}. */
+    public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+        KafkaProducer<byte[], byte[]> used = current();
+        try {
+            return used.send(record, (written, failure) -> {
+                if (failure == null) {
+                    hasWritten = true;
+                } else {
+                    failed(used, failure);
+                }
+                callback.onCompletion(written, failure);
+            });
+        } catch (KafkaException failure) {
+            failed(used, failure);
+            throw failure;
+        }
+    }
 
-/** Waits at most so long for what was sent. */
-public void close(Duration timeout) {
-synchronized (this) { closed = true; }
-current().close(timeout);
-}
+    /** Waits at most so long for what was sent. */
+    public void close(Duration timeout) {
+        synchronized (this) {
+            closed = true;
+        }
+        current().close(timeout);
+    }
 
-private synchronized void failed(KafkaProducer<byte[], byte[]> used, Exception failure) {
-refused |= used == producer && Failures.causes(failure).anyMatch(AuthenticationException.class::isInstance);
-}
+    private synchronized void failed(KafkaProducer<byte[], byte[]> used, Exception failure) {
+        refused |= used == producer && Failures.causes(failure).anyMatch(AuthenticationException.class::isInstance);
+    }
 
-private synchronized KafkaProducer<byte[], byte[]> current() {
-if (refused && !hasWritten && !closed) {
-KafkaProducer<byte[], byte[]> old = producer;
-producer = Clients.producer(settings);
-refused = false;
-// Closing waits for callbacks, which may need a lock that the caller holds.
-var unused = CompletableFuture.runAsync(() -> old.close(Duration.ZERO));
-}
-return producer;
-}
+    private synchronized KafkaProducer<byte[], byte[]> current() {
+        if (refused && !hasWritten && !closed) {
+            KafkaProducer<byte[], byte[]> old = producer;
+            producer = Clients.producer(settings);
+            refused = false;
+            // Closing waits for callbacks, which may need a lock that the caller holds.
+            var unused = CompletableFuture.runAsync(() -> old.close(Duration.ZERO));
+        }
+        return producer;
+    }
 }

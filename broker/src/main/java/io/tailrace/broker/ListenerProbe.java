@@ -27,18 +27,14 @@ final class ListenerProbe {
 
     private ListenerProbe() {}
 
-    static boolean areAddresses(String servers) {
-        return addresses(servers).findAny().isPresent()
-                && addresses(servers)
-                        .allMatch(address -> address.matches(".+:\\d{1,5}")
-                                && Utils.getHost(address) != null
-                                && Utils.getPort(address) <= 0xffff);
+    private static boolean isAddress(String address) {
+        return address.matches(".+:\\d{1,5}") && Utils.getHost(address) != null && Utils.getPort(address) <= 0xffff;
     }
 
     /** Why a server that is running may not answer the clients; empty if none answers the probe. */
     static Optional<String> diagnose(KafkaConfig kafka) {
         return addresses(kafka.bootstrapServers())
-                .filter(ListenerProbe::areAddresses)
+                .filter(ListenerProbe::isAddress)
                 .limit(MOST_SERVERS)
                 .flatMap(address -> ask(address, SecurityCheck.protocol(kafka.properties())).stream())
                 .findFirst();

@@ -51,7 +51,7 @@ final class Causes {
                         TableNames.quoted(source.user()),
                         TableNames.quoted(source.tables().schema()),
                         source.tables().qualified(TableNames.SOURCE));
-}
+    }
 
     static String describe(RuntimeException error, KafkaConfig kafka) {
         return error instanceof KafkaException ? KafkaErrors.describe(error, kafka) : error.toString();

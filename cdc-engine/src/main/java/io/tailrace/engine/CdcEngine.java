@@ -151,10 +151,8 @@ public final class CdcEngine implements Part {
         supervisor.start();
         try {
             firstOutcome.get(START_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException refused) {
-            throw refused.getCause() instanceof StartRefused cause
-                    ? cause
-                    : new IllegalStateException(refused.getCause());
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof StartRefused refused ? refused : new IllegalStateException(e.getCause());
         } catch (TimeoutException stillTrying) {
             awaited = false;
             LOG.warn("The start takes long and goes on in the background: slot={}", config.slot());

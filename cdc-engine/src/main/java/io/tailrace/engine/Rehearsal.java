@@ -1,7 +1,7 @@
 package io.tailrace.engine;
 
-import io.tailrace.contract.Health;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.ErrorTrail;

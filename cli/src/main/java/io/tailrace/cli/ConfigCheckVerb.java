@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.broker.KafkaCheck;
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
@@ -50,6 +51,7 @@ final class ConfigCheckVerb implements Callable<Integer> {
             TailraceConfig read = checks.config();
             List<String> warnings = new ArrayList<>(
                     checks.require(PartName.named(parts, spec), !fileOnly).warnings());
+            warnings.addAll(KafkaCheck.warnings(read.kafka()));
             warnings.forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
             if (output.isJson()) {
                 output.json(List.of());

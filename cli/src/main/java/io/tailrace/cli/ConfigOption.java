@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.broker.Credentials;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.Surroundings;
@@ -102,7 +103,9 @@ class ConfigOption {
     }
 
     static TailraceConfig read(Path file) {
-        return read(file.toString(), text(file));
+        TailraceConfig config = read(file.toString(), text(file));
+        Credentials.allowConfiguredOAuth(config.kafka());
+        return config;
     }
 
     static String text(Path file) {

@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.broker.KafkaCheck;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
@@ -8,6 +9,7 @@ import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.router.topology.StateDirectory;
+import io.tailrace.router.topology.StreamsProperties;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -51,6 +53,12 @@ final class StartChecks {
      * @throws ConfigRefused with all problems
      */
     HandlerJars require(Set<PartName> parts, boolean onThisMachine) {
+        List<Problem> ofKafka = parts.contains(PartName.ROUTER)
+                ? StreamsProperties.problems(config.kafka())
+                : KafkaCheck.problems(config.kafka());
+        ofKafka.stream()
+                .filter(problem -> onThisMachine || !KafkaCheck.dependsOnMachine(problem))
+                .forEach(problem -> add(problem.key(), problem.message()));
         boolean connects = parts.contains(PartName.ENGINE) || parts.contains(PartName.EXECUTOR);
         for (int i = 0; i < config.sources().size(); i++) {
             var source = config.sources().get(i);

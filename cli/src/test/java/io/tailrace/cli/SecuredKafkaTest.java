@@ -1,6 +1,5 @@
 package io.tailrace.cli;
 
-import io.tailrace.broker.LastingProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +10,7 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.LastingProducer;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.Health;
@@ -40,7 +40,6 @@ import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -77,7 +76,8 @@ public class SecuredKafkaTest {
             Set<String> allowed = request.topic().startsWith("strict")
                     ? Set.of()
                     : Set.of("cleanup.policy", "retention.ms", "max.message.bytes");
-            if (!request.topic().startsWith("__") && !allowed.containsAll(request.configs().keySet())) {
+            if (!request.topic().startsWith("__")
+                    && !allowed.containsAll(request.configs().keySet())) {
                 throw new PolicyViolationException("not allowed here");
             }
         }
@@ -161,15 +161,21 @@ public class SecuredKafkaTest {
     void runningClientsTakeARotatedPassword() throws IOException {
         Path file = Files.writeString(directory.resolve("password"), "s3cret-old\n");
         TailraceConfig config = config(sasl, scram("${file:" + file + "}"));
-LastingProducer producer = new LastingProducer(ClientSettings.producer(config.kafka()));
-ProducerRecord<byte[], byte[]> record = new ProducerRecord<>("rotated", new byte[1]);
-try (Admin admin = Clients.admin(config.kafka())) {
-assertThatThrownBy(() -> Ask.await(admin.listTopics().names())).isInstanceOf(AuthenticationException.class);
-Files.writeString(file, "s3cret-new\n");
-awaitLogin(admin);
-Ask.await(admin.createTopics(List.of(new NewTopic("rotated", 1, (short) 1))).all());
-await().atMost(PATIENCE).ignoreExceptions().until(() -> Ask.await(producer.send(record, (written, failed) -> {})).hasOffset());
-} finally { producer.close(Duration.ZERO); }
+        LastingProducer producer = new LastingProducer(ClientSettings.producer(config.kafka()));
+        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>("rotated", new byte[1]);
+        try (Admin admin = Clients.admin(config.kafka())) {
+            assertThatThrownBy(() -> Ask.await(admin.listTopics().names())).isInstanceOf(AuthenticationException.class);
+            Files.writeString(file, "s3cret-new\n");
+            awaitLogin(admin);
+            Ask.await(admin.createTopics(List.of(new NewTopic("rotated", 1, (short) 1)))
+                    .all());
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> Ask.await(producer.send(record, (written, failed) -> {}))
+                            .hasOffset());
+        } finally {
+            producer.close(Duration.ZERO);
+        }
     }
 
     @Test

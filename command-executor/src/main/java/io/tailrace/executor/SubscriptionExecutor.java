@@ -4,11 +4,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
-import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.broker.OperationsTopic;
-import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.HiddenTopics;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -53,7 +52,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicListing;
@@ -276,7 +274,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         } catch (KafkaException later) {
             LOG.debug("Topics of {} are looked at later", subscription.name(), later);
             if (!started) {
-                
+
                 become(State.WAITING, KafkaErrors.describe(later, config.kafka()));
             }
             return false;
@@ -286,6 +284,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     private void follow(Admin admin) {
         SubscribedTopics wanted = topicsOf(subscription.events());
         Map<String, TopicListing> there = Ask.await(admin.listTopics().namesToListings());
+        hidden.report(admin, config.kafka(), subscription.name(), wanted.literalNames(), there.keySet());
         RoutedOffsets offsets = offsets(admin);
         if (topics.isEmpty()) {
             new OffsetCheckpoint(config, offsets.group()).restore(admin);

@@ -40,6 +40,7 @@ import io.tailrace.router.topology.PendingWatch;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.router.topology.RowRules;
 import io.tailrace.router.topology.RunningTopology;
+import io.tailrace.router.topology.StreamsProperties;
 import io.tailrace.router.topology.Trimmer;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,17 +1,15 @@
 package io.tailrace.executor.settle;
 
-import io.tailrace.broker.LastingProducer;
 import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.LastingProducer;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.metric.ExecutorMetrics;
 import java.time.Duration;
 import java.util.Map;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;

@@ -66,11 +66,11 @@ public final class ConfigReader {
     }
 
     private static Value<KafkaConfig> kafka(Section section) {
-Value<String> pasted = section.commaSeparated(Keys.BOOTSTRAP_SERVERS);
-Section below = section.section("properties");
-Map<String, String> properties = below.texts();
-Value<String> servers = section.make(Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(pasted.get(), properties));
-return section.make(() -> new KafkaConfig(servers.get(), properties, below.textsFromFiles()));
+        Value<String> pasted = section.commaSeparated(Keys.BOOTSTRAP_SERVERS);
+        Section below = section.section("properties");
+        Map<String, String> properties = below.texts();
+        Value<String> servers = section.make(Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(pasted.get(), properties));
+        return section.make(() -> new KafkaConfig(servers.get(), properties, below.textsFromFiles()));
     }
 
     private static Value<TopicsConfig> topics(Section section) {

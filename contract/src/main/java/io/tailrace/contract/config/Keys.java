@@ -33,8 +33,8 @@ final class Keys {
     static final Key<String> KAFKA_PROPERTIES = Key.of(
                     "kafka.properties.*",
                     ValueType.TEXT,
-                    "Passed to every Kafka client as it is: security settings, mostly. What keeps Tailrace's promises cannot be changed"
-                            + " here. Never printed.")
+                    "Properties of Kafka's clients: security settings, mostly. One that would break a guarantee is ignored or refused"
+                            + " by name. Never printed.")
             .byDefault("")
             .asSecret();
 

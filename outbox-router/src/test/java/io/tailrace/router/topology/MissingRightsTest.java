@@ -89,8 +89,7 @@ class MissingRightsTest {
             HiddenTopics hidden = new HiddenTopics();
             assertThat(logOfTwoRuns(
                             HiddenTopics.class,
-                            () -> hidden.report(
-                                    admin, kafka(stack), "billing", wanted.literalNames().stream(), Set.of())))
+                            () -> hidden.report(admin, kafka(stack), "billing", wanted.literalNames(), Set.of())))
                     .containsOnlyOnce("--operation Read --topic " + names.defaultDestination("sales"))
                     .doesNotContain("stock");
         }

@@ -1,4 +1,4 @@
-package io.tailrace.router;
+package io.tailrace.router.topology;
 
 import io.tailrace.broker.KafkaCheck;
 import io.tailrace.contract.config.KafkaConfig;
@@ -16,7 +16,8 @@ public final class StreamsProperties {
         return KafkaCheck.problems(kafka, StreamsConfig.configDef());
     }
 
-    static void require(KafkaConfig kafka) {
+    /** As {@link KafkaCheck#require}. */
+    public static void require(KafkaConfig kafka) {
         KafkaCheck.require(kafka, StreamsConfig.configDef());
     }
 }
