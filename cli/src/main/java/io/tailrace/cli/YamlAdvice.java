@@ -26,6 +26,7 @@ final class YamlAdvice {
     /** By words of the parser's message; the first match counts. */
     private static final List<Map.Entry<String, String>> BY_MESSAGE = List.of(
             Map.entry("undefined alias", "* refers to an anchor that no &name above defines; define it, or " + QUOTE),
+            Map.entry("'`'", "has a backtick; delete the Markdown around the text, or " + QUOTE),
             Map.entry("(TAB)", "has a tab; use spaces"),
             Map.entry("escape", "a backslash in double quotes begins an escape; " + QUOTE),
             Map.entry("quoted scalar", "has no closing quote; add it"),

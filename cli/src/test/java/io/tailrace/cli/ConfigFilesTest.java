@@ -94,6 +94,7 @@ class ConfigFilesTest {
                 " password: s3cret|indent",
                 "  <<: s3cret|<<: *name",
                 "  user: s3cret|twice",
+                "```|Markdown",
                 "http: {port: ${PORT}}|single quotes",
                 "http: &a {port: *a}|itself",
                 "http: &a {<<: *a}|itself"
@@ -107,7 +108,7 @@ class ConfigFilesTest {
 
     @Test
     void checkFindsWhatAStartWouldRefuse() throws IOException {
-        String text = GOOD.replace("kafka:\n", "kafka:\n  properties: {linger.ms: 5}\n") + """
+        String text = GOOD.replace("kafka:\n", "kafka:\n  properties: {linger.ms: s3cret}\n") + """
                 router:
                   state-directory: %s/state
                 executor:
@@ -117,7 +118,10 @@ class ConfigFilesTest {
         Ran ran = check(text);
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
         assertThat(ran.err())
-                .contains("line 9: router.state-directory", "line 12: executor.webhooks.notify")
+                .contains(
+                        "line 3: kafka.properties.linger.ms",
+                        "line 9: router.state-directory",
+                        "line 12: executor.webhooks.notify")
                 .doesNotContain("s3cret");
         assertThat(check(text, "--file-only").err()).contains("webhooks").doesNotContain("state-directory");
     }
