@@ -47,6 +47,8 @@
     <test.forks>1</test.forks>
     <!-- Tags of tests that are left out; see the profiles ci and long. -->
     <test.excluded>ci,long</test.excluded>
+    <!-- The rows that HousesTest runs; see the profile houses. -->
+    <houses>strict</houses>
 
     <!-- The ground: these decide whether a row can be lost, and move only together with the crash loops -->
     <debezium.version>3.6.1.Final</debezium.version>
@@ -771,6 +773,16 @@
       </properties>
     </profile>
 
+    <!-- -Phouses: only the matrix of docs/run/houses.md; -Dhouses=rds,pooled selects rows -->
+    <profile>
+      <id>houses</id>
+      <properties>
+        <houses>all</houses>
+        <test>HousesTest</test>
+        <test.excluded>none</test.excluded>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
     <!-- -Dsurface.record: only the tests that hold the build to docs/reference/released; they record what is new -->
     <profile>
       <id>surface</id>

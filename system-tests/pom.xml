@@ -94,6 +94,19 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- kafka-acls.sh, for the lines of docs/run/rights.md. The broker brings the libraries that it needs. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-tools</artifactId>
+      <version>${kafka.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>
@@ -105,6 +118,8 @@
           <systemPropertyVariables>
             <!-- By a name of its own: test-kit brings a configuration too. -->
             <logback.configurationFile>system-tests-logback.xml</logback.configurationFile>
+            <houses.maven>${maven.home}/bin/mvn</houses.maven>
+            <houses>${houses}</houses>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -135,6 +135,14 @@ is_built() {
     [ -z "$changed" ]
 }
 
+# Sets JAVA_HOME, found and maven.
+find_build_tools() {
+    found=$(find_java jdk) || no_java 'a JDK'
+    JAVA_HOME=$(java_home_of "${found#* }")
+    export JAVA_HOME
+    maven=$(find_maven) || no_maven
+}
+
 # Builds one module and what it needs.
 build() {
     for place in "$home/$module" "$home/$module/target"; do
@@ -142,10 +150,7 @@ build() {
             die "Tailrace must be built first, and this user cannot write to $place. Run it once as the owner, or use a copy of your own."
         fi
     done
-    found=$(find_java jdk) || no_java 'a JDK'
-    JAVA_HOME=$(java_home_of "${found#* }")
-    export JAVA_HOME
-    maven=$(find_maven) || no_maven
+    find_build_tools
     log=$(mktemp "${TMPDIR:-/tmp}/tailrace-build.XXXXXX")
     if [ -d "$lib" ]; then
         say "Building $module again with $maven and JDK ${found%% *}: the sources have changed."

@@ -45,17 +45,16 @@ final class PostgresBinaries {
     }
 
     /** The first number of the version: data directories of different ones do not mix. */
-    static String majorVersion() {
-        String version = version();
+    static String majorVersion(String version) {
         return version.substring(0, version.indexOf('.'));
     }
 
     /** The directory that holds {@code postgres}, {@code initdb} and {@code pg_ctl}. */
-    static Path directory() {
+    static Path directory(String version, ClassLoader archives) {
         String system = system();
-        Path home = cache().resolve("postgres-" + version() + "-" + system);
+        Path home = cache().resolve("postgres-" + version + "-" + system);
         if (!Files.isDirectory(home)) {
-            unpack("postgres-" + system + ".txz", home);
+            unpack(archives, "postgres-" + system + ".txz", home);
         }
         return home.resolve("bin");
     }
@@ -90,8 +89,8 @@ final class PostgresBinaries {
         };
     }
 
-    private static void unpack(String archive, Path home) {
-        InputStream in = PostgresBinaries.class.getResourceAsStream("/" + archive);
+    private static void unpack(ClassLoader archives, String archive, Path home) {
+        InputStream in = archives.getResourceAsStream(archive);
         if (in == null) {
             throw new EmbeddedStartException("There is no embedded PostgreSQL for this system (" + archive
                     + " is not on the class path). Linux and macOS on amd64 and arm64 are covered;"

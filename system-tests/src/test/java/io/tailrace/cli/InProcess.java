@@ -1,0 +1,39 @@
+package io.tailrace.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+
+/** Runs verbs in the test's JVM. */
+public final class InProcess {
+    private InProcess() {}
+
+    /** Returns all output of a verb that must succeed. The arguments are separated by spaces. */
+    public static String run(String arguments, Path config) {
+        List<String> all = new ArrayList<>(List.of(arguments.split(" ")));
+        all.addAll(List.of("--config", config.toString()));
+        StringWriter output = new StringWriter();
+        int exit = Tailrace.commandLine()
+                // The usual strategy changes the log levels of the JVM.
+                .setExecutionStrategy(new CommandLine.RunLast())
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(all.toArray(String[]::new));
+        assertThat(exit)
+                .withFailMessage("`%s` ended with %d: %s", arguments, exit, output)
+                .isZero();
+        return output.toString();
+    }
+
+    /** Reads a configuration file as the verbs do. */
+    public static TailraceConfig read(Path config) {
+        return CommandLine.populateCommand(new ConfigOption(), "--config", config.toString())
+                .read();
+    }
+}

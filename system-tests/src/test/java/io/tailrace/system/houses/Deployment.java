@@ -1,0 +1,149 @@
+package io.tailrace.system.houses;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.Clients;
+import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicKeeper;
+import io.tailrace.cli.InProcess;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.CdcEngine;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.operations.DeadLetterGuard;
+import io.tailrace.operations.upkeep.Rhythm;
+import io.tailrace.operations.upkeep.Upkeep;
+import io.tailrace.router.OutboxRouter;
+import io.tailrace.router.topology.RouterTopology;
+import io.tailrace.router.topology.Trimmer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+
+/** The parts and the verbs in this JVM, each with its own role and principal. */
+final class Deployment implements AutoCloseable {
+
+    private static final String CONFIG = """
+            namespace: shop
+            source: %s
+            kafka: %s
+            topics: {partitions: 2, replication: 1, min-insync-replicas: 1, auto-create: %s}
+            engine: {heartbeat-interval: 200ms}
+            router:
+              state-directory: '%s'
+              routes:
+                default: none
+                rules: [{pattern: 'sales.*', topic: 'shop.events.{context}'}]
+            executor: {workers: 2, on-dead-letter: halt-key, retry: {base: 100ms, cap: 100ms}}
+            subscriptions:
+              billing: {events: ['sales.*'], workers: 2, on-dead-letter: halt-key, retry: {base: 100ms, cap: 100ms}}
+            redact:
+              events: {'sales.*': [card]}
+              commands: {'sales.*': [card]}
+            http: {enabled: false}
+            """;
+
+    private final Programs programs;
+    private final Deque<Part> running = new ArrayDeque<>();
+
+    Deployment(House house, Programs programs, Database database, Broker broker, Path state) throws IOException {
+        this.programs = programs;
+        ObjectMapper json = new ObjectMapper();
+        for (String user : RightsPage.PRINCIPALS) {
+            programs.write(
+                    user + ".yml",
+                    CONFIG.formatted(
+                            json.writeValueAsString(database.section(user)),
+                            json.writeValueAsString(broker.section(user)),
+                            !house.has(Trait.GIVEN_TOPICS),
+                            state));
+        }
+        if (house.has(Trait.GIVEN_TOPICS)) {
+            TailraceConfig config = config(RightsPage.ROUTER);
+            TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+            try (Admin admin = broker.admin()) {
+                TopicKeeper keeper = new TopicKeeper(admin, broker.adminAddress(), true);
+                keeper.ensure(catalog.all(config.subscriptionNames()));
+                keeper.ensure(List.of(catalog.destination("shop.events.sales")));
+            }
+        }
+    }
+
+    TailraceConfig config(String user) {
+        return InProcess.read(file(user));
+    }
+
+    String verb(String user, String arguments) {
+        return InProcess.run(arguments, file(user));
+    }
+
+    Part startEngine() {
+        return start(new CdcEngine(config(RightsPage.ENGINE), new SimpleMeterRegistry(), Clock.systemUTC()));
+    }
+
+    void startRouter() {
+        TailraceConfig config = config(RightsPage.ROUTER);
+        start(new DeadLetterGuard(new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC()), config));
+    }
+
+    void startExecutor(Handlers handlers) {
+        start(new CommandExecutor(config(RightsPage.EXECUTOR), handlers, new SimpleMeterRegistry(), Clock.systemUTC()));
+    }
+
+    /** Starts an upkeep that works every two seconds. */
+    Part startUpkeep(String retention) throws IOException {
+        Path file = programs.write(
+                "upkeep.yml",
+                Files.readString(file(RightsPage.EXECUTOR))
+                        + "retention: {done: %1$s, dead: %1$s}\n".formatted(retention));
+        Duration often = Duration.ofSeconds(2);
+        return start(new Upkeep(
+                InProcess.read(file),
+                new Rhythm(Duration.ZERO, often, often, Duration.ZERO, often),
+                new SimpleMeterRegistry(),
+                Clock.systemUTC()));
+    }
+
+    /** Trims as the router does, without waiting a day. */
+    void trim() {
+        TailraceConfig config = config(RightsPage.ROUTER);
+        try (Admin admin = Clients.admin(config.kafka());
+                Trimmer trimmer = new Trimmer(
+                        admin, RouterTopology.trimmed(config), topic -> Set.of(), Duration.ZERO, Clock.systemUTC())) {
+            trimmer.trim();
+        }
+    }
+
+    List<Health> health() {
+        return running.stream().map(Part::health).toList();
+    }
+
+    void stop(Part part) {
+        running.remove(part);
+        part.close();
+    }
+
+    @Override
+    public void close() {
+        List.copyOf(running).forEach(this::stop);
+    }
+
+    private Path file(String user) {
+        return programs.file(user + ".yml");
+    }
+
+    private Part start(Part part) {
+        running.push(part);
+        part.start();
+        return part;
+    }
+}

@@ -1,0 +1,152 @@
+package io.tailrace.system.houses;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Finds and starts the programs of one house, and ends them on close. Each writes {@code <name>.log} in the house's directory. */
+final class Programs implements AutoCloseable {
+
+    static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("houses.patience", 180));
+
+    /** A program is not available, so the house is not run. */
+    static final class Missing extends Exception {
+        private static final long serialVersionUID = 1;
+
+        Missing(String message) {
+            super(message);
+        }
+    }
+
+    private final Path directory;
+    private final List<Process> started = new CopyOnWriteArrayList<>();
+    private final Thread exitHook = new Thread(this::kill);
+
+    Programs(Path directory) {
+        this.directory = directory;
+        Runtime.getRuntime().addShutdownHook(exitHook);
+    }
+
+    Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    /** Writes a file that only its owner can read, as PostgreSQL requires of keys. */
+    Path write(String name, String content) throws IOException {
+        return Files.setPosixFilePermissions(
+                Files.writeString(file(name), content), PosixFilePermissions.fromString("rw-------"));
+    }
+
+    String log(String name) throws IOException {
+        return Files.readString(file(name + ".log"), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Runs a program to its end and returns its output. */
+    String run(String name, List<String> command) throws IOException, InterruptedException {
+        if (start(name, command).waitFor() != 0) {
+            throw new IOException(name + " failed: " + log(name));
+        }
+        return log(name);
+    }
+
+    /** Starts a server and waits for a text in its log. */
+    void serve(String name, List<String> command, String ready) throws IOException {
+        Process process = start(name, command);
+        await(name)
+                .dontCatchUncaughtExceptions()
+                .atMost(PATIENCE)
+                .until(() -> !process.isAlive() || log(name).contains(ready));
+        if (!process.isAlive()) {
+            throw new IOException(name + " ended: " + log(name));
+        }
+    }
+
+    /** The jars of the house's broker and of its PostgreSQL. */
+    List<String> jars(House house) throws IOException, InterruptedException, Missing {
+        if (house.kafka().equals(House.BUILT_IN)) {
+            return ownClassPath();
+        }
+        String platform = (System.getProperty("os.name").startsWith("Mac") ? "darwin" : "linux")
+                + (System.getProperty("os.arch").equals("aarch64") ? "-arm64v8" : "-amd64");
+        try {
+            run(
+                    "maven",
+                    List.of(
+                            System.getProperty("houses.maven", "mvn"),
+                            "-B",
+                            "-q",
+                            "-f",
+                            "servers.xml",
+                            "-Dkafka=" + house.kafka(),
+                            "-Dpostgres=" + house.postgres(),
+                            "-Dplatform=" + platform,
+                            "-Dmdep.outputFile=" + file("jars")));
+        } catch (IOException failed) {
+            throw new Missing("The servers could not be fetched: " + failed.getMessage());
+        }
+        return List.of(Files.readString(file("jars")).split(File.pathSeparator));
+    }
+
+    static List<String> ownClassPath() {
+        return List.of(System.getProperty("java.class.path").split(File.pathSeparator));
+    }
+
+    static String pgBouncer() throws Missing {
+        return Arrays.stream((System.getenv("PATH") + ":/usr/sbin").split(":"))
+                .map(entry -> Path.of(entry, "pgbouncer"))
+                .filter(Files::isExecutable)
+                .findFirst()
+                .orElseThrow(() -> new Missing(
+                        "pgbouncer is not in PATH. Install it: apt-get install pgbouncer, or brew install pgbouncer"))
+                .toString();
+    }
+
+    static String ofJdk(String name) {
+        return Path.of(System.getProperty("java.home"), "bin", name).toString();
+    }
+
+    /** A port below those of outgoing connections and of the embedded servers, which could take it before it is bound. */
+    static int freePort() throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try (ServerSocket socket = new ServerSocket(
+                    ThreadLocalRandom.current().nextInt(10_000, 15_000), 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException taken) {
+                if (attempt == 100) {
+                    throw taken;
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        kill();
+        Runtime.getRuntime().removeShutdownHook(exitHook);
+    }
+
+    private void kill() {
+        started.forEach(process -> process.destroyForcibly().onExit().join());
+    }
+
+    private Process start(String name, List<String> command) throws IOException {
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(file(name + ".log").toFile())
+                .start();
+        started.add(process);
+        return process;
+    }
+}

@@ -1,0 +1,33 @@
+package io.tailrace.system.houses;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Compares what arrived with what was written. A row is {@code <key>/<number>}, and the numbers of a key ascend. */
+record Tally(int rows, int missing, int doubled, int outOfOrder) {
+
+    /** A row that should not have arrived at all counts as doubled. */
+    static Tally of(Set<String> expected, List<String> arrived) {
+        Set<String> missing = new HashSet<>(expected);
+        Map<String, Integer> highest = new HashMap<>();
+        int doubled = 0;
+        int outOfOrder = 0;
+        for (String row : arrived) {
+            int slash = row.lastIndexOf('/');
+            int number = Integer.parseInt(row.substring(slash + 1));
+            if (!missing.remove(row)) {
+                doubled++;
+            } else if (highest.merge(row.substring(0, slash), number, Math::max) > number) {
+                outOfOrder++;
+            }
+        }
+        return new Tally(expected.size(), missing.size(), doubled, outOfOrder);
+    }
+
+    boolean isClean() {
+        return missing + doubled + outOfOrder == 0;
+    }
+}

@@ -1,0 +1,20 @@
+package io.tailrace.system.houses;
+
+/** A way in which a house differs from the others. */
+enum Trait {
+    TLS("TLS, client certificates"),
+    RDS("rds_replication (simulated)"),
+    MANAGED("managed service without superuser (simulated)"),
+    PUBLICATIONS("FOR ALL TABLES publication"),
+    SESSION_POOL("PgBouncer session mode"),
+    TRANSACTION_POOL("PgBouncer transaction mode"),
+    HARDENED("hardened settings"),
+    TOPIC_POLICY("topic policy"),
+    GIVEN_TOPICS("topics.auto-create off");
+
+    final String label;
+
+    Trait(String label) {
+        this.label = label;
+    }
+}

@@ -1,0 +1,211 @@
+package io.tailrace.system.houses;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.operations.DeadLetters;
+import io.tailrace.testkit.TopicReader;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+
+/** The job that every house runs, from the first migration to the clean-up. */
+final class Workload {
+
+    private static final List<String> CHANNELS = List.of("events", "commands", "billing");
+    private static final String EFFECTS = "SELECT name FROM app.effect ORDER BY seq";
+
+    private final Database database;
+    private final Broker broker;
+    private final Deployment parts;
+    private final ShopHandlers handlers = new ShopHandlers();
+    private final Set<String> expected = new HashSet<>();
+
+    Workload(Database database, Broker broker, Deployment parts) {
+        this.database = database;
+        this.broker = broker;
+        this.parts = parts;
+    }
+
+    void run() throws Exception {
+        migrate();
+        database.execute(ShopHandlers.TABLES);
+        parts.startExecutor(handlers.handlers());
+        Part engine = parts.startEngine();
+        parts.startRouter();
+        Part upkeep = parts.startUpkeep("0s");
+        for (String key : List.of("a", "b", "c", "d", "broken")) {
+            write(key, 10);
+        }
+        replay();
+        operate();
+        recover(engine);
+        migrate();
+        parts.stop(upkeep);
+        cleanUp();
+        until("all parts are ready", () -> parts.health().stream().allMatch(Health::isReady));
+    }
+
+    Tally tally() throws Exception {
+        List<String> arrived = new ArrayList<>(database.execute(EFFECTS));
+        ObjectMapper json = new ObjectMapper();
+        for (var event : TopicReader.on(broker.adminAddress()).read("shop.events.sales")) {
+            arrived.add("events/" + TopicReader.text(event.key()) + "/"
+                    + json.readTree(event.value()).path("n"));
+        }
+        return Tally.of(expected, arrived);
+    }
+
+    /** What the servers refused. A part may hide a refusal, so their logs are read. */
+    List<String> denials() throws IOException {
+        return Stream.concat(database.denials(), broker.denials()).distinct().toList();
+    }
+
+    private void migrate() throws Exception {
+        parts.verb(
+                RightsPage.OWNER,
+                RightsPage.block("Migration and application").strip().replaceFirst("^tailrace ", ""));
+        database.executeAs(RightsPage.OWNER, RightsPage.block("Tables and functions"));
+        parts.verb(RightsPage.OWNER, "db check");
+    }
+
+    private void replay() throws Exception {
+        database.executeAs(
+                RightsPage.APPLICATION,
+                "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('unrouted.thing', '{}')");
+        awaitLetters(3);
+        operator("dlq list");
+        handlers.repair();
+        operator("dlq replay --all");
+        awaitEffects();
+    }
+
+    private void operate() throws Exception {
+        UUID first = UUID.randomUUID();
+        UUID second = UUID.randomUUID();
+        for (UUID id : List.of(first, second)) {
+            database.executeAs(RightsPage.APPLICATION, """
+                    INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload, run_at)
+                    VALUES ('%s', 'sales.work', 'cancelled', '{"n":1}', now() + interval '1 day')""".formatted(id));
+        }
+        database.executeAs(RightsPage.APPLICATION, "SELECT tailrace.cancel_command('" + first + "')");
+        operator("commands show " + second, "commands cancel " + second, "commands list", "commands count");
+        assertThat(database.execute("SELECT status FROM tailrace.internal_command WHERE ordering_key = 'cancelled'"))
+                .containsExactly("CANCELLED", "CANCELLED");
+
+        operator("commands pause sales.work --why test", "subscriptions pause billing --why test");
+        write("paused", 3);
+        operator("commands held", "commands resume sales.work", "subscriptions resume billing");
+
+        write("dead-skip", 1);
+        write("dead-discard", 1);
+        awaitLetters(5);
+        for (String verb : List.of("skip", "discard")) {
+            for (String table : List.of("outbox", "internal_command")) {
+                String id = database.execute(
+                                "SELECT id FROM tailrace.%s WHERE ordering_key = 'dead-%s'".formatted(table, verb))
+                        .get(0);
+                operator("dlq " + verb + " " + id + " --why test");
+            }
+        }
+        awaitEffects();
+        assertThat(parts.verb(RightsPage.OPERATOR, "status")).doesNotContain("unknown");
+    }
+
+    private void recover(Part engine) throws Exception {
+        parts.stop(engine);
+        until(
+                "the slot is dropped",
+                () -> !database.execute(
+                                "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active")
+                        .isEmpty());
+        write("recovered", 1);
+        parts.verb(RightsPage.ENGINE, "engine recover --from-table");
+        parts.startEngine();
+        awaitEffects();
+    }
+
+    private void cleanUp() throws Exception {
+        operator("commands purge --older-than 1s");
+        parts.startUpkeep("1s");
+        until("finished rows are deleted", () -> database.execute("""
+                SELECT 1 FROM tailrace.outbox UNION SELECT 1 FROM tailrace.delivery
+                UNION SELECT 1 FROM tailrace.internal_command WHERE ordering_key <> 'cancelled'""").isEmpty());
+        awaitLetters(0);
+        TopicPartition partition = new TopicPartition("shop.billing.retry", 0);
+        try (Admin admin = broker.admin()) {
+            until("the retry topic is trimmed", () -> {
+                parts.trim();
+                return admin.listOffsets(Map.of(partition, OffsetSpec.earliest()))
+                                .partitionResult(partition)
+                                .get()
+                                .offset()
+                        > 0;
+            });
+        }
+    }
+
+    /** Writes events and as many commands in one transaction. */
+    private void write(String key, int count) throws SQLException {
+        database.executeAs(RightsPage.APPLICATION, """
+                INSERT INTO tailrace.outbox (event_name, ordering_key, payload)
+                SELECT 'sales.order', '%1$s', json_build_object('n', n, 'card', 'x') FROM generate_series(1, %2$d) n;
+                INSERT INTO tailrace.internal_command (command_name, ordering_key, payload)
+                SELECT 'sales.work', '%1$s', json_build_object('n', n, 'card', 'x') FROM generate_series(1, %2$d) n;
+                """.formatted(key, count));
+        for (String channel : key.startsWith("dead") ? List.of("events") : CHANNELS) {
+            for (int n = 1; n <= count; n++) {
+                expected.add(channel + "/" + key + "/" + n);
+            }
+        }
+    }
+
+    private void operator(String... verbs) {
+        for (String verb : verbs) {
+            parts.verb(RightsPage.OPERATOR, verb);
+        }
+    }
+
+    private void awaitEffects() {
+        List<String> effects =
+                expected.stream().filter(row -> !row.startsWith("events/")).toList();
+        until("all rows are handled", () -> database.execute(EFFECTS).containsAll(effects));
+    }
+
+    private void awaitLetters(int count) {
+        DeadLetters letters = new DeadLetters(parts.config(RightsPage.OPERATOR));
+        until(
+                "there are " + count + " dead letters",
+                () -> CHANNELS.stream()
+                                .mapToInt(channel -> letters.rowIds(channel).size())
+                                .sum()
+                        == count);
+    }
+
+    private void until(String what, Callable<Boolean> condition) {
+        await(what)
+                .dontCatchUncaughtExceptions()
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(400))
+                .atMost(Programs.PATIENCE)
+                .failFast(
+                        "a part has given up",
+                        () -> parts.health().stream().anyMatch(health -> health.state() == Health.State.FAILED))
+                .until(condition);
+    }
+}
