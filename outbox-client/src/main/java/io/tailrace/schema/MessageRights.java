@@ -25,7 +25,7 @@ final class MessageRights {
                 connection,
                 OPEN,
                 row ->
-                        "every role that may connect can write events, and change commands, as any user and tenant: PUBLIC may call pg_logical_emit_message. To end that, run as a superuser in this database: REVOKE EXECUTE ON FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s; and grant it to the executors' role if they have one of their own"
+                        "every role that may connect can write events, and change commands, as any user and tenant: PUBLIC may call pg_logical_emit_message. To end that, run as a superuser in this database: REVOKE EXECUTE ON FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s; and grant it to the roles of engine, executors and operators if they have their own"
                                 .formatted(row.getString(1), row.getString(2)),
                 tables.schema());
     }

@@ -40,6 +40,7 @@ final class Deployment implements AutoCloseable {
             engine: {heartbeat-interval: 200ms}
             router:
               state-directory: '%s'
+              retry: {base: 100ms, cap: 100ms}
               routes:
                 default: none
                 rules: [{pattern: 'sales.*', topic: 'shop.events.{context}'}]

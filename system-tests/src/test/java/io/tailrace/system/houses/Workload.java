@@ -42,8 +42,8 @@ final class Workload {
     }
 
     void run() throws Exception {
+database.execute(ShopHandlers.TABLES);
         migrate();
-        database.execute(ShopHandlers.TABLES);
         parts.startExecutor(handlers.handlers());
         Part engine = parts.startEngine();
         parts.startRouter();
