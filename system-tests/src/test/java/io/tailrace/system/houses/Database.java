@@ -29,7 +29,7 @@ final class Database implements AutoCloseable {
             ALTER DATABASE shop SET search_path = '';
             ALTER DATABASE shop SET statement_timeout = '20s';
             ALTER DATABASE shop SET lock_timeout = '5s';
-            ALTER DATABASE shop SET transaction_timeout = '30s';
+            ALTER DATABASE shop SET transaction_timeout = '2min';
             ALTER DATABASE shop SET idle_in_transaction_session_timeout = '10s';
             ALTER DATABASE shop SET idle_session_timeout = '10s';
             ALTER DATABASE shop SET bytea_output = 'escape';

@@ -42,7 +42,7 @@ final class Workload {
     }
 
     void run() throws Exception {
-database.execute(ShopHandlers.TABLES);
+        database.execute(ShopHandlers.TABLES);
         migrate();
         parts.startExecutor(handlers.handlers());
         Part engine = parts.startEngine();
