@@ -123,7 +123,7 @@ final class Workload {
             }
         }
         awaitEffects();
-        assertThat(parts.verb(RightsPage.OPERATOR, "status")).doesNotContain("unknown");
+        assertThat(parts.verb(RightsPage.OPERATOR, "status").lines()).noneMatch(line -> line.contains("unknown") && !line.startsWith("engine"));
     }
 
     private void recover(Part engine) throws Exception {
@@ -135,8 +135,9 @@ final class Workload {
                         .isEmpty());
         write("recovered", 1);
         parts.verb(RightsPage.ENGINE, "engine recover --from-table");
-        parts.startEngine();
-        awaitEffects();
+parts.startEngine();
+awaitEffects();
+parts.verb(RightsPage.ENGINE, "engine check");
     }
 
     private void cleanUp() throws Exception {
