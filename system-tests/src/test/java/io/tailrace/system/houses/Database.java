@@ -157,8 +157,8 @@ final class Database implements AutoCloseable {
         return values;
     }
 
-/** Leaves out the replication login that {@code status} tries and the operator is not meant to have. */
-Stream<String> denials() throws IOException {
+    /** Leaves out the replication login that {@code status} tries and the operator is not meant to have. */
+    Stream<String> denials() throws IOException {
         return Pattern.compile("(permission denied|must be (owner|superuser))(?!.*(WAL sender|walsender)).*")
                 .matcher(log())
                 .results()

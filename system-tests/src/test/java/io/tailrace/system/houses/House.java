@@ -11,10 +11,10 @@ record House(String name, String postgres, String kafka, List<Trait> traits) {
 
     private static final List<House> ALL = List.of(
             new House("strict", BUILT_IN, BUILT_IN, List.of(Trait.TLS)),
-            new House("rds", "15.20.0", "3.7.2", List.of(Trait.RDS, Trait.PUBLICATIONS)),
+            new House("rds", "15.20.0", "3.7.2", List.of(Trait.RDS, Trait.PUBLICATIONS, Trait.LOST_SLOT)),
             new House("managed", "16.16.0", "3.9.2", List.of(Trait.MANAGED, Trait.SESSION_POOL, Trait.TOPIC_POLICY)),
             new House("pooled", "17.12.0", "4.0.2", List.of(Trait.MANAGED, Trait.TRANSACTION_POOL)),
-            new House("hardened", "18.7.0", "4.4.0", List.of(Trait.HARDENED, Trait.GIVEN_TOPICS)));
+            new House("hardened", "18.7.0", "4.4.0", List.of(Trait.HARDENED, Trait.GIVEN_TOPICS, Trait.LOST_SLOT)));
 
     static List<House> select(String names) {
         return names.equals("all")

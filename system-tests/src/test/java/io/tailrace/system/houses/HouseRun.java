@@ -74,7 +74,7 @@ final class HouseRun {
 
     private void work(Workload workload, Deployment parts) throws Exception {
         try {
-            workload.run();
+            workload.run(house);
         } catch (Exception | AssertionError failure) {
             failed(failure);
             problems.add("health of the parts: " + parts.health());

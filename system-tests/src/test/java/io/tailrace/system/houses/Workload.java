@@ -41,7 +41,7 @@ final class Workload {
         this.parts = parts;
     }
 
-    void run() throws Exception {
+    void run(House house) throws Exception {
         database.execute(ShopHandlers.TABLES);
         migrate();
         parts.startExecutor(handlers.handlers());
@@ -53,7 +53,7 @@ final class Workload {
         }
         replay();
         operate();
-        recover(engine);
+        if (house.has(Trait.LOST_SLOT)) { recover(engine); }
         migrate();
         parts.stop(upkeep);
         cleanUp();
@@ -123,7 +123,8 @@ final class Workload {
             }
         }
         awaitEffects();
-        assertThat(parts.verb(RightsPage.OPERATOR, "status").lines()).noneMatch(line -> line.contains("unknown") && !line.startsWith("engine"));
+        assertThat(parts.verb(RightsPage.OPERATOR, "status").lines())
+                .noneMatch(line -> line.contains("unknown") && !line.startsWith("engine"));
     }
 
     private void recover(Part engine) throws Exception {
@@ -135,13 +136,14 @@ final class Workload {
                         .isEmpty());
         write("recovered", 1);
         parts.verb(RightsPage.ENGINE, "engine recover --from-table");
-parts.startEngine();
-awaitEffects();
-parts.verb(RightsPage.ENGINE, "engine check");
+        parts.startEngine();
+        awaitEffects();
+        parts.verb(RightsPage.ENGINE, "engine check");
     }
 
     private void cleanUp() throws Exception {
-        operator("commands purge --older-than 1s");
+        database.execute("UPDATE tailrace.internal_command SET completed_at = 'epoch', run_at = 'epoch' WHERE ordering_key = 'a'");
+operator("commands purge --older-than 1h");
         parts.startUpkeep("1s");
         until("finished rows are deleted", () -> database.execute("""
                 SELECT 1 FROM tailrace.outbox UNION SELECT 1 FROM tailrace.delivery
