@@ -10,8 +10,8 @@ enum Trait {
     TRANSACTION_POOL("PgBouncer transaction mode"),
     HARDENED("hardened settings"),
     TOPIC_POLICY("topic policy"),
-LOST_SLOT("lost slot"),
-GIVEN_TOPICS("topics.auto-create off");
+    LOST_SLOT("lost slot"),
+    GIVEN_TOPICS("topics.auto-create off");
 
     final String label;
 

@@ -53,7 +53,9 @@ final class Workload {
         }
         replay();
         operate();
-        if (house.has(Trait.LOST_SLOT)) { recover(engine); }
+        if (house.has(Trait.LOST_SLOT)) {
+            recover(engine);
+        }
         migrate();
         parts.stop(upkeep);
         cleanUp();
@@ -142,8 +144,9 @@ final class Workload {
     }
 
     private void cleanUp() throws Exception {
-        database.execute("UPDATE tailrace.internal_command SET completed_at = 'epoch', run_at = 'epoch' WHERE ordering_key = 'a'");
-operator("commands purge --older-than 1h");
+        database.execute(
+                "UPDATE tailrace.internal_command SET completed_at = 'epoch', run_at = 'epoch' WHERE ordering_key = 'a'");
+        operator("commands purge --older-than 1h");
         parts.startUpkeep("1s");
         until("finished rows are deleted", () -> database.execute("""
                 SELECT 1 FROM tailrace.outbox UNION SELECT 1 FROM tailrace.delivery
