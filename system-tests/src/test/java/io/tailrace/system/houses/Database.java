@@ -29,7 +29,7 @@ final class Database implements AutoCloseable {
             ALTER DATABASE shop SET search_path = '';
             ALTER DATABASE shop SET statement_timeout = '20s';
             ALTER DATABASE shop SET lock_timeout = '5s';
-            ALTER DATABASE shop SET transaction_timeout = '2min';
+            ALTER DATABASE shop SET transaction_timeout = '30s';
             ALTER DATABASE shop SET idle_in_transaction_session_timeout = '10s';
             ALTER DATABASE shop SET idle_session_timeout = '10s';
             ALTER DATABASE shop SET bytea_output = 'escape';
@@ -125,10 +125,6 @@ final class Database implements AutoCloseable {
     Map<String, Object> section(String role) {
         Map<String, Object> source = new HashMap<>(login(role));
         source.putAll(Map.of("host", "127.0.0.1", "port", port(role), "database", "shop"));
-        if (house.has(Trait.TRANSACTION_POOL)) {
-            // PgBouncer tracks prepared statements by default only from 1.24.
-            source.put("properties", Map.of("prepareThreshold", "0"));
-        }
         return source;
     }
 
