@@ -7,6 +7,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +42,27 @@ public final class Commands {
                 headers => json_object(?::text[], ?::text[]), tenant_id => ?, user_id => ?, user_roles => ?,
                 correlation_id => ?, causation_id => ?, traceparent => ?, dedup_key => ?, on_duplicate => ?)""";
 
+    private static final String WHEN_EACH =
+            "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
+
+    private static final String INSERT_ALL = """
+            WITH made AS (SELECT coalesce(id::uuid, %1$s.new_id()) AS made_id, * FROM %3$s), written AS (
+                INSERT INTO %2$s (id, command_name, max_attempts, %4$s, run_at)
+                    SELECT made_id, name, number::integer, %5$s, %6$s FROM made ORDER BY n)
+            SELECT made_id, 'SCHEDULED' FROM made ORDER BY n""";
+
+    /** PostgreSQL calls a volatile function of the select list in the order of ORDER BY. */
+    private static final String SCHEDULE_ALL = """
+            WITH made AS (
+                SELECT n, %s.schedule_command(command_name => name, max_attempts => number::integer, dedup_key => dedup_key,
+                    on_duplicate => on_duplicate, run_at => %s, %s) AS result FROM %s ORDER BY n)
+            SELECT (result).scheduled, (result).outcome FROM made ORDER BY n""";
+
+    private record Scheduled(UUID id, String outcome) {}
+
     private final Origins origins;
+    private final String insertAll;
+    private final String scheduleAll;
     private final String insert;
     private final String schedule;
     private final String cancel;
@@ -51,6 +74,9 @@ public final class Commands {
         this.origins = origins;
         this.insert = INSERT.formatted(schema, tables.qualified(tables.internalCommand()), WHEN);
         this.schedule = SCHEDULE.formatted(schema, "", WHEN);
+        this.insertAll = INSERT_ALL.formatted(
+                schema, tables.qualified(tables.internalCommand()), Batch.ROWS, Batch.COLUMNS, Batch.VALUES, WHEN_EACH);
+        this.scheduleAll = SCHEDULE_ALL.formatted(schema, WHEN_EACH, Batch.ARGUMENTS, Batch.ROWS);
         this.cancel = "SELECT " + schema + ".cancel_command(?::uuid)";
         this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + WHEN + ")";
         this.runNow = "SELECT " + schema + ".run_command_now(?::uuid)";
@@ -85,6 +111,38 @@ public final class Commands {
      */
     public UUID schedule(Connection connection, Command command, Duration delay) throws SQLException {
         return schedule(connection, command, RunAt.after(delay));
+    }
+
+    /**
+     * Schedules commands as {@link #schedule(Connection, Command)} does, in the order of the list, with one round trip for 5,000 commands
+     * or 4 MiB. In autocommit mode each round trip commits.
+     *
+     * @return their ids, in the same order
+     * @throws DuplicateCommandException for the first refused duplicate; all commands that were not refused are scheduled unless the
+     *     caller rolls back
+     */
+    public List<UUID> scheduleAll(Connection connection, List<Command> commands) throws SQLException {
+        return write(connection, commands, Collections.nCopies(commands.size(), RunAt.ONCE));
+    }
+
+    /** As {@link #scheduleAll(Connection, List)}, not before an instant. */
+    public List<UUID> scheduleAll(Connection connection, List<Command> commands, Instant runAt) throws SQLException {
+        return write(connection, commands, Collections.nCopies(commands.size(), RunAt.at(runAt)));
+    }
+
+    /** As {@link #scheduleAll(Connection, List)}, after a delay. */
+    public List<UUID> scheduleAll(Connection connection, List<Command> commands, Duration delay) throws SQLException {
+        return write(connection, commands, Collections.nCopies(commands.size(), RunAt.after(delay)));
+    }
+
+    /** As {@link #scheduleAll(Connection, List)}, each command not before the instant at its index. */
+    public List<UUID> scheduleAll(Connection connection, List<Command> commands, List<Instant> runAt)
+            throws SQLException {
+        if (runAt.size() != commands.size()) {
+            throw new IllegalArgumentException(
+                    "%s instants for %s commands: give one for each command".formatted(runAt.size(), commands.size()));
+        }
+        return write(connection, commands, runAt.stream().map(RunAt::at).toList());
     }
 
     /** Sees to it that a pending command never runs. */
@@ -132,6 +190,28 @@ public final class Commands {
                 return id;
             }
         }
+    }
+
+    private List<UUID> write(Connection connection, List<Command> commands, List<RunAt> times) throws SQLException {
+        Batch batch = new Batch();
+        Iterator<RunAt> time = times.iterator();
+        for (Command command : commands) {
+            batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
+        }
+        String sql = commands.stream().anyMatch(command -> command.dedup() != null) ? scheduleAll : insertAll;
+        List<Scheduled> results = batch.write(
+                connection,
+                sql,
+                origins.current(),
+                row -> new Scheduled(row.getObject(1, UUID.class), row.getString(2)));
+        Iterator<Command> command = commands.iterator();
+        for (Scheduled result : results) {
+            Command.Dedup dedup = command.next().dedup();
+            if (dedup != null) {
+                refuseDuplicate(dedup, result.id(), result.outcome());
+            }
+        }
+        return results.stream().map(Scheduled::id).toList();
     }
 
     private static void refuseDuplicate(Command.Dedup dedup, UUID pending, String outcome) {

@@ -2,7 +2,7 @@ package io.tailrace.client;
 
 import java.util.UUID;
 
-/** Nothing was scheduled, because a command is pending under the same dedup key. The caller's transaction is unharmed. */
+/** A command was not scheduled, because another is pending under the same dedup key. The caller's transaction is unharmed. */
 public final class DuplicateCommandException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -32,12 +33,27 @@ public final class Outbox {
                 payload_binary => ?::bytea, content_type => ?, headers => json_object(?::text[], ?::text[]), tenant_id => ?,
                 user_id => ?, user_roles => ?, correlation_id => ?, causation_id => ?, traceparent => ?)""";
 
+    private static final String INSERT_ALL = """
+            WITH made AS (SELECT coalesce(id::uuid, %1$s.new_id()) AS made_id, * FROM %3$s), written AS (
+                INSERT INTO %2$s (id, event_name, event_version, %4$s) SELECT made_id, name, number::integer, %5$s FROM made ORDER BY n)
+            SELECT made_id FROM made ORDER BY n""";
+
+    /** PostgreSQL calls a volatile function of the select list in the order of ORDER BY. */
+    private static final String EMIT_ALL =
+            "SELECT %s.emit(event_name => name, event_version => number::integer, %s) FROM %s ORDER BY n";
+
     private final String statement;
+    private final String batchStatement;
     private final Origins origins;
 
     Outbox(TableNames tables, OutboxMode mode, Origins origins) {
         String sql = mode == OutboxMode.MESSAGE ? EMIT : INSERT;
-        this.statement = sql.formatted(TableNames.quoted(tables.schema()), tables.qualified(tables.outbox()));
+        String schema = TableNames.quoted(tables.schema());
+        String table = tables.qualified(tables.outbox());
+        this.statement = sql.formatted(schema, table);
+        this.batchStatement = mode == OutboxMode.MESSAGE
+                ? EMIT_ALL.formatted(schema, Batch.ARGUMENTS, Batch.ROWS)
+                : INSERT_ALL.formatted(schema, table, Batch.ROWS, Batch.COLUMNS, Batch.VALUES);
         this.origins = origins;
     }
 
@@ -65,5 +81,17 @@ public final class Outbox {
                 return row.getObject(1, UUID.class);
             }
         }
+    }
+
+    /**
+     * Writes events as {@link #publish} does, in the order of the list, with one round trip for 5,000 events or 4 MiB. In autocommit mode
+     * each round trip commits.
+     *
+     * @return their ids, in the same order
+     */
+    public List<UUID> publishAll(Connection connection, List<Event> events) throws SQLException {
+        Batch batch = new Batch();
+        events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.ONCE, null));
+        return batch.write(connection, batchStatement, origins.current(), row -> row.getObject(1, UUID.class));
     }
 }

@@ -4,7 +4,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.SignStyle;
+import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +31,23 @@ record RunAt(@Nullable OffsetDateTime instant, @Nullable String delay) {
             OffsetDateTime.of(294276, 12, 31, 0, 0, 0, 0, ZoneOffset.UTC).toInstant();
 
     private static final Duration LONGEST = Duration.ofDays(36_525);
+
+    private static final DateTimeFormatter TIMESTAMP = new DateTimeFormatterBuilder()
+            .appendValue(ChronoField.YEAR_OF_ERA, 4, 6, SignStyle.NOT_NEGATIVE)
+            .appendPattern("-MM-dd HH:mm:ss.SSSSSSx G")
+            .toFormatter(Locale.US);
+
+    /** The instant as PostgreSQL reads it under any DateStyle. */
+    @Nullable
+    String instantText() {
+        if (instant == null) {
+            return null;
+        }
+        if (instant.equals(OffsetDateTime.MAX)) {
+            return "infinity";
+        }
+        return instant.equals(OffsetDateTime.MIN) ? "-infinity" : TIMESTAMP.format(instant);
+    }
 
     /** {@link Instant#MAX} and {@link Instant#MIN} stand for the infinities. */
     static RunAt at(Instant instant) {

@@ -43,6 +43,11 @@ final class Statements {
         return this;
     }
 
+    Statements array(String type, @Nullable Object[] values) throws SQLException {
+        statement.setArray(++position, statement.getConnection().createArrayOf(type, values));
+        return this;
+    }
+
     Statements number(OptionalInt value) throws SQLException {
         if (value.isEmpty()) {
             statement.setNull(++position, Types.INTEGER);
@@ -79,11 +84,7 @@ final class Statements {
         if (headers.isEmpty()) {
             return text(null).text(null);
         }
-        Connection connection = statement.getConnection();
-        statement.setArray(
-                ++position, connection.createArrayOf("text", headers.keySet().toArray()));
-        statement.setArray(
-                ++position, connection.createArrayOf("text", headers.values().toArray()));
-        return this;
+        return array("text", headers.keySet().toArray())
+                .array("text", headers.values().toArray());
     }
 }

@@ -277,7 +277,8 @@ DECLARE
     pending uuid;
     replaced boolean := false;
 BEGIN
-    IF schedule_command.dedup_key IS NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace') THEN
+    -- With both NULL it is a plain INSERT, so one statement can schedule commands with and without a dedup_key in order.
+    IF schedule_command.dedup_key IS NULL AND on_duplicate IS NOT NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace') THEN
         RAISE invalid_parameter_value USING MESSAGE =
             'schedule_command: dedup_key must be given and on_duplicate be reject, ignore or replace';
     END IF;
