@@ -58,8 +58,8 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
     }
 
     /**
-     * A header of the row's own; replaces one of the same name. All of them together have at most 16 KiB. Names that begin with
-     * {@code ce_}, {@code tailrace-} or {@code __}, {@code content-type} and {@code traceparent} are reserved.
+     * A header of the row's own; replaces one of the same name. All of them together have at most 16 KiB. The names that Tailrace writes
+     * are reserved: see {@link io.tailrace.contract.header.HeaderName}.
      */
     public final S header(String name, String value) {
         return with(content.withHeader(name, value));

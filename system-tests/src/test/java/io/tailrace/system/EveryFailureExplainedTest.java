@@ -3,6 +3,9 @@ package io.tailrace.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.client.Command;
+import io.tailrace.client.Event;
+import io.tailrace.client.TailraceClient;
 import io.tailrace.operations.DeadLetter;
 import io.tailrace.operations.Replay;
 import io.tailrace.operations.Selection;
@@ -118,6 +121,52 @@ class EveryFailureExplainedTest {
                     .as("%s: %s", letter, trail)
                     .isPresent();
         }
+    }
+
+    @Test
+    void headersOfOtherClientsSurviveDeadLetterAndReplay() throws SQLException {
+        Map<String, String> headers = Stream.of(
+                        "__TypeId__",
+                        "__KeyTypeId__",
+                        "__value_schema_id",
+                        "spring_json_header_types",
+                        "kafka_replyTopic",
+                        "contentType",
+                        "ce_subject",
+                        "ce_dataschema",
+                        "ce_myextension",
+                        "tracestate",
+                        "baggage")
+                .collect(Collectors.toMap(name -> name, name -> "of " + name));
+        TailraceClient client = TailraceClient.builder().build();
+        UUID routed = app.transact(
+                c -> client.outbox().publish(c, Event.of("shop.placed").headers(headers)));
+        UUID event = app.transact(
+                c -> client.outbox().publish(c, Event.of("void.thing").headers(headers)));
+        UUID command = app.transact(
+                c -> client.commands().schedule(c, Command.of("shop.unhandled").headers(headers)));
+        UUID without = app.transact(c -> insertEvent(c, "shop.placed", null, "{}", "null"));
+
+        try (Witness witness = Witness.of(stack, pipeline.destination("shop"))) {
+            witness.awaitRows(List.of(routed, without));
+            assertThat(witness.await1("the event", seen -> seen.id().equals(routed.toString()))
+                            .headers())
+                    .containsAllEntriesOf(headers);
+        }
+        Map.of("events", event, "commands", command).forEach((channel, id) -> {
+            DeadLetter first =
+                    Objects.requireNonNull(awaitDead(channel, List.of(id)).get(id));
+            replay(channel, Selection.ofRows(Set.of(id.toString())), "the test");
+            DeadLetter second = await("a second dead letter")
+                    .atMost(PATIENCE)
+                    .until(
+                            () -> pipeline.deadLetters()
+                                    .find(channel, id.toString())
+                                    .orElse(first),
+                            letter -> !letter.failedAt().equals(first.failedAt()));
+            headers.forEach(
+                    (name, value) -> assertThat(second.headers().text(name)).contains(value));
+        });
     }
 
     @Test

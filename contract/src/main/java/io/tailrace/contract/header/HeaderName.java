@@ -134,14 +134,10 @@ public enum HeaderName {
         return Optional.ofNullable(BY_KEY.get(key));
     }
 
-    /** Whether a row may not use this key among its own headers; case does not matter. */
+    /** Whether Tailrace writes this key, so that a row may not use it among its own headers; case does not matter. */
     public static boolean isReserved(String key) {
         String lower = key.toLowerCase(Locale.ROOT);
-        return lower.startsWith(CLOUD_EVENTS_PREFIX)
-                || isDeliveryKey(lower)
-                || lower.startsWith("__")
-                || lower.equals(CONTENT_TYPE.key)
-                || lower.equals(TRACEPARENT.key);
+        return BY_KEY.containsKey(lower) || isDeliveryKey(lower);
     }
 
     static boolean isDeliveryKey(String key) {

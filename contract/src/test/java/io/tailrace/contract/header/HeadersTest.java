@@ -102,9 +102,16 @@ class HeadersTest {
     @Test
     void reservedKeysAreReservedInAnyCase() {
         assertThat(java.util.List.of(
-                        "CE_ID", "ce_anything", "Tailrace-Turn", "__connect", "Content-Type", "traceParent"))
+                        "CE_ID",
+                        "ce_tenantId",
+                        "Tailrace-Turn",
+                        "tailrace-new",
+                        "__streams.errors.x",
+                        "Content-Type",
+                        "traceParent"))
                 .allMatch(HeaderName::isReserved);
-        assertThat(java.util.List.of("x-id", "ce-id", "tailrace")).noneMatch(HeaderName::isReserved);
+        assertThat(java.util.List.of("__TypeId__", "__value_schema_id", "ce_subject", "x-id", "ce-id", "tailrace"))
+                .noneMatch(HeaderName::isReserved);
     }
 
     @Property
