@@ -42,8 +42,9 @@ record Content(
 
     Content withHeader(String name, String value) {
         if (name.isEmpty() || HeaderName.isReserved(name)) {
-            throw new IllegalArgumentException("header '" + name
-                    + "' cannot be used: a name may not be empty, nor one that Tailrace writes from the row or its origin");
+            throw new IllegalArgumentException(
+                    "header '" + name
+                            + "' cannot be used: a name may not be empty, nor one that Tailrace writes from the row or its origin");
         }
         Map<String, String> more = new LinkedHashMap<>(headers);
         more.put(Text.storable("header name", name), Text.storable("header " + name, value));

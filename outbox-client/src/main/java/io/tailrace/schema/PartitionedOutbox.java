@@ -10,6 +10,9 @@ final class PartitionedOutbox {
 
     private static final int MOST_BYTES = 63;
 
+    /** Few, because each try reads the whole table. */
+    private static final int TRIES = 2;
+
     private PartitionedOutbox() {}
 
     static String sql(TableNames tables, Ownership ownership) {
@@ -24,7 +27,7 @@ final class PartitionedOutbox {
                 "SELECT FROM pg_catalog.pg_class WHERE oid = ?::regclass AND relkind = 'r'",
                 tables.qualified(tables.outbox()));
         if (isPlain) {
-            Jdbc.transaction(connection, () -> Jdbc.run(connection, sql(tables, ownership)));
+            new BusyTables(connection, tables.schema(), TRIES, line -> {}).change("partitioning the outbox", () -> Jdbc.run(connection, sql(tables, ownership)));
         }
         return isPlain;
     }

@@ -34,12 +34,12 @@ record RowHeaders(List<Headers.Entry> entries, String problem) {
             return new RowHeaders(List.of(), "headers take more than " + MAX_BYTES + " bytes");
         }
         try (JsonParser parser = JSON.createParser(json)) {
-JsonToken first = parser.nextToken();
-if (first == JsonToken.VALUE_NULL) {
-// Some ORMs write an unset JSON field as JSON null.
-return NONE;
-}
-if (first != JsonToken.START_OBJECT) {
+            JsonToken first = parser.nextToken();
+            if (first == JsonToken.VALUE_NULL) {
+                // Some ORMs write an unset JSON field as JSON null.
+                return NONE;
+            }
+            if (first != JsonToken.START_OBJECT) {
                 return new RowHeaders(List.of(), "headers are not a JSON object");
             }
             return new Reader(parser).read();
@@ -85,7 +85,8 @@ if (first != JsonToken.START_OBJECT) {
             if (key.isEmpty()) {
                 note("a header has no name");
             } else if (HeaderName.isReserved(key)) {
-                note("header name '" + shown(key) + "' is reserved: Tailrace writes it. Use the row's column for that value, or another name");
+                note("header name '" + shown(key)
+                        + "' is reserved: Tailrace writes it. Use the row's column for that value, or another name");
             } else if (!isWellFormed(key) || !isWellFormed(value)) {
                 note("header '" + shown(key) + "' is not well-formed text");
             } else if (!seen.add(key)) {

@@ -1,0 +1,59 @@
+package io.tailrace.schema;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A migration that gives up waiting names the session, whichever lock it waited for. */
+@RealParts
+@Tag("ci")
+class MigrationWaitsTest {
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT pg_advisory_xact_lock(hashtextextended('tailrace migrate tailrace', 0))",
+                "LOCK tailrace.schema_version",
+                "LOCK tailrace.source",
+                "LOCK tailrace.internal_command",
+                "LOCK tailrace.outbox IN SHARE MODE",
+                "SELECT pg_current_xact_id()"
+            })
+    void aMigrationNamesTheSession(String blocking, Stack stack) throws Exception {
+        Ownership owner = Database.ownership(stack);
+        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, owner);
+        Database.runScript(
+                stack, script.substring(0, script.lastIndexOf("BEGIN;", script.indexOf("CREATE PUBLICATION"))));
+        try (Connection connection = stack.connect()) {
+            Migrator migrator = new Migrator(connection, TableNames.DEFAULT, Scope.ALL, owner, 1, line -> {});
+            assertNamed(stack, blocking, () -> migrator.migrate(Grants.NONE));
+        }
+    }
+
+    @Test
+    void partitioningNamesTheSession(Stack stack) throws Exception {
+        Database.migrate(stack);
+        try (Connection connection = stack.connect()) {
+            assertNamed(
+                    stack,
+                    "SELECT FROM tailrace.outbox",
+                    () -> Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack)));
+        }
+    }
+
+    private static void assertNamed(Stack stack, String blocking, Jdbc.Work work) throws Exception {
+        try (Connection holder = stack.connect()) {
+            String pid = Database.rows(holder, "SELECT pg_backend_pid()").get(0);
+            holder.setAutoCommit(false);
+            Jdbc.run(holder, blocking);
+            assertThatThrownBy(work::run).hasMessageContainingAll("pid " + pid + " ", "Fix: ");
+        }
+    }
+}
