@@ -29,9 +29,9 @@ final class BusyTables {
 
     /** Not what they run: that may hold a payload. Those that wait for a lock themselves are in nobody's way for longer. */
     private static final String HOLDERS = """
-            SELECT format('pid %s (%s, %s) has %s on %s, in a transaction open for %s s', h.pid, h.usename,
+            SELECT format('pid %s (%s, %s) has %s on %s%s', h.pid, h.usename,
                 coalesce(nullif(h.application_name, ''), 'without a name'), h.modes, h.tables,
-                extract(epoch FROM clock_timestamp() - h.xact_start)::int)
+                ', in a transaction open for ' || extract(epoch FROM clock_timestamp() - h.xact_start)::int || ' s')
             FROM (SELECT a.pid, a.usename, a.application_name, a.xact_start,
                     string_agg(DISTINCT l.mode, ', ') AS modes, string_agg(DISTINCT c.relname::text, ', ') AS tables
                 FROM pg_catalog.pg_locks l

@@ -27,7 +27,8 @@ final class PartitionedOutbox {
                 "SELECT FROM pg_catalog.pg_class WHERE oid = ?::regclass AND relkind = 'r'",
                 tables.qualified(tables.outbox()));
         if (isPlain) {
-            new BusyTables(connection, tables.schema(), TRIES, line -> {}).change("partitioning the outbox", () -> Jdbc.run(connection, sql(tables, ownership)));
+            new BusyTables(connection, tables.schema(), TRIES, line -> {})
+                    .change("partitioning the outbox", () -> Jdbc.run(connection, sql(tables, ownership)));
         }
         return isPlain;
     }
