@@ -2,6 +2,7 @@ package io.tailrace.schema;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -55,7 +56,7 @@ final class BusyTables {
                 FROM pg_catalog.pg_stat_activity a
                 LEFT JOIN pg_catalog.pg_locks l ON l.pid = a.pid AND l.locktype = 'advisory' AND l.granted AND a.datname = current_database()
                     AND l.classid::bigint << 32 | l.objid::bigint = hashtextextended('tailrace migrate ' || ?, 0)
-                WHERE a.backend_xid IS NOT NULL OR l.pid IS NOT NULL
+                WHERE (a.backend_xid IS NOT NULL OR l.pid IS NOT NULL) AND a.pid <> pg_catalog.pg_backend_pid()
                 UNION ALL
                 SELECT format('prepared transaction %L is open in %s', gid, database), age(transaction) FROM pg_catalog.pg_prepared_xacts) o
             ORDER BY age DESC NULLS FIRST LIMIT 5""";
@@ -95,7 +96,7 @@ final class BusyTables {
                 if (!IN_USE.contains(failed.getSQLState())) {
                     throw failed;
                 }
-                String holders = named(HOLDERS, OPEN);
+                String holders = holders();
                 if (attempt == tries) {
                     throw new SQLException(
                             "%s: the tables were in use at each of %d tries, nothing of it is done: %s. Fix: run it when it is quiet, or stop the executors and whatever else holds a transaction open, then run it again; what was applied before stays"
@@ -129,7 +130,7 @@ final class BusyTables {
             }
             throw new SQLException(
                     "%s waited %d s for other sessions: %s. Fix: let them finish, or end them with SELECT pg_terminate_backend(pid) or ROLLBACK PREPARED; then migrate again"
-                            .formatted(what, tries, named(OPEN, HOLDERS)),
+                            .formatted(what, tries, all()),
                     failed.getSQLState(),
                     failed);
         }
@@ -153,14 +154,19 @@ final class BusyTables {
         Jdbc.list(connection, LOCK.formatted(function), row -> true, schema);
     }
 
-    /** The sessions that the first query with a result finds. */
-    private String named(String... queries) throws SQLException {
-        for (String query : queries) {
-            List<String> sessions = Jdbc.list(connection, query, row -> row.getString(1), schema);
-            if (!sessions.isEmpty()) {
-                return String.join("; ", sessions);
-            }
-        }
-        return "those sessions have ended by now";
+    private String holders() throws SQLException {
+        List<String> holders = sessions(HOLDERS);
+        return holders.isEmpty() ? all() : String.join("; ", holders);
+    }
+
+    /** A timeout does not say which lock it waited for, and a table can be locked without a transaction id. */
+    private String all() throws SQLException {
+        List<String> sessions = new ArrayList<>(sessions(OPEN));
+        sessions.addAll(sessions(HOLDERS));
+        return sessions.isEmpty() ? "those sessions have ended by now" : String.join("; ", sessions);
+    }
+
+    private List<String> sessions(String query) throws SQLException {
+        return Jdbc.list(connection, query, row -> row.getString(1), schema);
     }
 }
