@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -82,6 +83,7 @@ class CommandsUnderPressureTest {
 
     /** Both at once and in the middle of it: of what was captured, what was due and what was released, nothing is committed or all. */
     @Test
+    @Tag("ci")
     void engineAndRouterAreKilledUnderADueBurst() throws SQLException {
         int keys = 40;
         int each = 50;

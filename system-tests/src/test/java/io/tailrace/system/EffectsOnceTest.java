@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** P6: a handler's effects in the database happen once, and the completion of the command is stamped in the same transaction. */
@@ -41,6 +42,7 @@ class EffectsOnceTest {
     }
 
     @Test
+    @Tag("ci")
     void throughKillsOfTheExecutor() throws SQLException {
         // Each takes a while, so that every kill meets some that run; some fail first, after they have written.
         int commands = app.transact(connection -> {

@@ -38,6 +38,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** P7: nothing is parked without a reason, a trail and a way back; a replay can be tried dry, goes on after a kill, delivers once. */
@@ -190,6 +191,7 @@ class EveryFailureExplainedTest {
     }
 
     @Test
+    @Tag("ci")
     void aReplayThatWasKilledGoesOnAndDeliversEachOnce() throws SQLException {
         manyDead("killed");
         try (ChildJvm first = pipeline.cli("dlq", "replay", "--of", "events", "--name", "killed.*")) {
@@ -211,6 +213,7 @@ class EveryFailureExplainedTest {
     }
 
     @Test
+    @Tag("ci")
     void twoOperatorsAtOnceDeliverEachOnce() throws Exception {
         manyDead("twice");
         UUID command = app.command("twice", "{\"n\":1,\"rejectUnless\":\"twice\"}");

@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -272,6 +273,7 @@ class SubscriptionsTest {
 
     /** Killed at any point: before the claim, in the handler, between stamp and answer, between answer and offset. */
     @Test
+    @Tag("ci")
     void throughKillsOfAMember(@TempDir Path directory) throws Exception {
         int keys = 6;
         int each = 20;

@@ -23,6 +23,7 @@ class SimulationTest {
     /** The same histories with the same results in each build. */
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @Tag("ci")
     void fixedHistoriesBreakNoPromise(Stack stack) throws Exception {
         long first = Long.getLong("simulation.seed", 1);
         try (Player player = new Player(stack.jdbcUrl(), stack.database())) {

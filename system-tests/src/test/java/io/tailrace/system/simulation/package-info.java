@@ -42,7 +42,7 @@
  * {@link io.tailrace.system.simulation.SimulationTest} prints its seed and the shortest history that breaks the same promise, as text. That text is a test:
  * {@link io.tailrace.system.simulation.KnownHistoriesTest} keeps those that were found.
  *
- * <p>Each build plays the same seeds, and a seed always has the same result: ids, jitter and clocks depend on the history alone. The profile
+ * <p>The profile {@code ci} plays the same seeds, and a seed always has the same result: ids, jitter and clocks depend on the history alone. The profile
  * {@code long} also plays random seeds:
  *
  * <pre>
