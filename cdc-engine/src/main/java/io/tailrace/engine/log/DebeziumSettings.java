@@ -71,6 +71,8 @@ public final class DebeziumSettings {
         settings.setProperty("database.hostname", source.host());
         settings.setProperty("database.port", Integer.toString(source.port()));
         settings.setProperty("database.dbname", source.database());
+        // Debezium logs its options, and any property of a plug-in may be a secret.
+        settings.setProperty("custom.sanitize.pattern", ".*password$|driver[.].*");
         // Doubled semicolons keep Debezium from splitting the text.
         settings.setProperty(
                 "database.initial.statements",
