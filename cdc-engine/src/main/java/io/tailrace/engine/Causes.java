@@ -34,7 +34,7 @@ final class Causes {
     }
 
     static String describe(SourceConfig source, SQLException e) {
-        if (e instanceof ConnectFailure) {
+        if (e instanceof ConnectFailure login && login.needsOperator()) {
             return String.valueOf(e.getMessage());
         }
         if (!"42501".equals(e.getSQLState())) {
