@@ -22,7 +22,7 @@ class WebhookTest {
 
     private static final String NAME = "billing.notify";
 
-    private static final List<Integer> STATUSES_OF_ONE_THAT_IS_DOWN = List.of(500, 503, 429, 408, 421, 425);
+    private static final List<Integer> STATUSES_OF_ONE_THAT_IS_DOWN = List.of(500, 503, 429, 502, 504, 522);
 
     @Test
     void theReceiverGetsThePayloadAndWhoAsked(Stack stack) throws Exception {
@@ -106,11 +106,39 @@ class WebhookTest {
     }
 
     @Test
+    void anAnswerThatMayPassUsesAnAttempt(Stack stack) throws Exception {
+        List<Integer> statuses = List.of(404, 408, 409, 425, 401, 307);
+        try (Dependency dependency = new Dependency(number -> Dependency.status(statuses.get(number - 1)));
+                Shop shop = open(stack, hook(dependency.url(), true))) {
+            for (int status : statuses) {
+                assertThat(shop.answersTo(shop.due(NAME, "k" + status), 1).get(0))
+                        .as("HTTP %d", status)
+                        .containsEntry("tailrace-kind", "failed")
+                        .containsEntry("tailrace-attempt", "1");
+            }
+        }
+    }
+
+    @Test
+    void aServerErrorUsesAnAttemptWhileOtherCommandsSucceed(Stack stack) throws Exception {
+        try (Dependency dependency = new Dependency(number -> Dependency.status(number == 2 ? 200 : 500));
+                Shop shop = open(stack, hook(dependency.url(), true))) {
+            UUID id = shop.due(NAME, "k");
+            assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-attempt", "0");
+            shop.awaitStatus(shop.due(NAME, "other"), "COMPLETED");
+            stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
+            shop.release(shop.answerRecordsTo(id, 1).get(0));
+
+            assertThat(shop.answersTo(id, 2).get(1)).containsEntry("tailrace-attempt", "1");
+        }
+    }
+
+    @Test
     void aRefusalIsADeadLetterAtOnce(Stack stack) throws Exception {
         try (Dependency dependency = new Dependency(number -> exchange -> {
                     byte[] secret = "t0ps3cret".getBytes(java.nio.charset.StandardCharsets.UTF_8);
                     exchange.getResponseHeaders().set("Location", "http://localhost:1/");
-                    exchange.sendResponseHeaders(number == 1 ? 400 : 302, secret.length);
+                    exchange.sendResponseHeaders(number == 1 ? 400 : 301, secret.length);
                     exchange.getResponseBody().write(secret);
                 });
                 Shop shop = open(stack, hook(dependency.url(), true))) {
@@ -122,7 +150,7 @@ class WebhookTest {
             UUID moved = shop.due(NAME, "k");
             assertThat(shop.answersTo(moved, 1).get(0))
                     .containsEntry("tailrace-reason", "rejected")
-                    .containsEntry("tailrace-error-message", "localhost answers HTTP 302, which is not followed");
+                    .containsEntry("tailrace-error-message", "localhost answers HTTP 301, which is not followed");
             assertThat(shop.row(bad).toString() + shop.row(moved) + shop.answersTo(bad, 1))
                     .doesNotContain("t0ps3cret");
         }

@@ -10,13 +10,13 @@ import java.util.regex.Pattern;
 /** What {@code Retry-After} says (RFC 9110, 10.2.3): seconds, or a date. Pure. */
 final class RetryAfter {
 
-    /** Whatever a receiver says, it is not asked again before this: with 0, or a date that has passed, it would be asked without a pause. */
+    /** Whatever a receiver says, it is not asked again before this: with 0 it would be asked without a pause. */
     static final Duration SHORTEST = Duration.ofSeconds(1);
 
     /** Whatever a receiver says, it is asked again after this. */
     static final Duration LONGEST = Duration.ofHours(1);
 
-    private static final Pattern SECONDS = Pattern.compile("[0-9]{1,18}");
+    private static final Pattern SECONDS = Pattern.compile("[0-9]+");
 
     private RetryAfter() {}
 
@@ -25,7 +25,7 @@ final class RetryAfter {
      *
      * @param said the header, if it is there
      * @param now by our clock
-     * @param otherwise when nothing is said, or nothing that can be read
+     * @param otherwise when the header is absent, malformed or a past date
      * @return {@link #SHORTEST} to {@link #LONGEST}, or {@code otherwise}
      */
     static Duration of(Optional<String> said, Instant now, Duration otherwise) {
@@ -34,11 +34,12 @@ final class RetryAfter {
 
     private static Optional<Duration> read(String text, Instant now) {
         if (SECONDS.matcher(text).matches()) {
-            return Optional.of(bounded(Duration.ofSeconds(Long.parseLong(text))));
+            // A double takes any number of digits, and the cast saturates.
+            return Optional.of(bounded(Duration.ofSeconds((long) Double.parseDouble(text))));
         }
         try {
             Instant then = DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from);
-            return Optional.of(bounded(Duration.between(now, then)));
+            return then.isAfter(now) ? Optional.of(bounded(Duration.between(now, then))) : Optional.empty();
         } catch (DateTimeException neither) {
             return Optional.empty();
         }

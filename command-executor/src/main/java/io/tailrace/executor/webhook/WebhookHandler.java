@@ -13,33 +13,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Posts the payload of a command. What the answer says of the command is its status:
- *
- * <table>
- * <caption>Status to result</caption>
- * <tr><td>2xx</td><td>success</td></tr>
- * <tr><td>408, 421, 425, 429, 5xx, no connection, no address</td><td>unavailable: no attempt, as {@code Retry-After} says</td></tr>
- * <tr><td>none in time, or none that is HTTP, to a request that was sent</td><td>failure: an attempt</td></tr>
- * <tr><td>3xx, other 4xx, an address that is not public</td><td>rejected: dead</td></tr>
- * </table>
- *
- * <p>Thread-safe.
- */
+/** Posts the payload of a command; {@link StatusKind} classifies the answer. Thread-safe. */
 final class WebhookHandler implements ExternalHandler {
 
     /** Beyond the limits of the requests, for the look-up of the name: a run that takes longer has hung. */
     private static final Duration BESIDE = Duration.ofSeconds(60);
 
-    /** Of 4xx, those that say nothing against the request: it came too slowly, on the wrong connection, too early, or too often. */
-    private static final Set<Integer> PASSING = Set.of(408, 421, 425, 429);
-
     private final String name;
     private final WebhookConfig config;
     private final Receiver receiver;
     private final Clock clock;
+    private final FailingCommands failing = new FailingCommands();
 
     WebhookHandler(String name, WebhookConfig config, Receiver receiver, Clock clock) {
         this.name = name;
@@ -77,17 +64,34 @@ final class WebhookHandler implements ExternalHandler {
             return Result.unavailable(
                     "%s (%s)".formatted(receiver.host(), down.getClass().getSimpleName()), config.retryAfter());
         }
+        return result(command.id(), answer);
+    }
+
+    private Result result(UUID id, HttpResponse<Unread> answer) {
         int status = answer.statusCode();
-        if (status / 100 == 2) {
-            return Result.success();
-        }
-        if (PASSING.contains(status) || status / 100 == 5) {
-            Duration wait =
-                    RetryAfter.of(answer.headers().firstValue("Retry-After"), clock.instant(), config.retryAfter());
-            return Result.unavailable("%s (HTTP %d)".formatted(receiver.host(), status), wait);
-        }
-        return Result.rejected("%s answers HTTP %d%s"
-                .formatted(receiver.host(), status, status / 100 == 3 ? ", which is not followed" : ""));
+        StatusKind kind = StatusKind.of(status);
+        return switch (kind) {
+            case ACCEPTED -> {
+                failing.accepted(id);
+                yield Result.success();
+            }
+            case BUSY, SERVER_ERROR ->
+                failing.usesAttempt(id, kind, clock.instant())
+                        ? Result.failure(describe(status))
+                        : Result.unavailable(
+                                "%s (HTTP %d)".formatted(receiver.host(), status),
+                                RetryAfter.of(
+                                        answer.headers().firstValue("Retry-After"),
+                                        clock.instant(),
+                                        config.retryAfter()));
+            case MAY_PASS -> Result.failure(describe(status));
+            case REJECTED -> Result.rejected(describe(status));
+        };
+    }
+
+    private String describe(int status) {
+        return "%s answers HTTP %d%s"
+                .formatted(receiver.host(), status, status / 100 == 3 ? ", which is not followed" : "");
     }
 
     private static Map<String, String> headers(ExternalContext command) {

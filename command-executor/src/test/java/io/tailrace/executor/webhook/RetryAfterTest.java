@@ -26,9 +26,9 @@ class RetryAfterTest {
                 "1.5            | PT10S",
                 "soon           | PT10S",
                 "''             | PT10S",
-                "999999999999999999999 | PT10S",
+                "999999999999999999999 | PT1H",
                 "Sun, 01 Mar 2026 12:00:30 GMT | PT30S",
-                "Sun, 01 Mar 2026 11:00:00 GMT | PT1S",
+                "Sun, 01 Mar 2026 11:00:00 GMT | PT10S",
                 "Sun, 01 Mar 2037 12:00:00 GMT | PT1H",
                 "Sun, 31 Feb 2026 12:00:00 GMT | PT10S",
             })

@@ -33,7 +33,7 @@ final class WebhookKeys {
     static final Key<Duration> RETRY_AFTER = Key.of(
                     "executor.webhooks.*.retry-after",
                     ValueType.DURATION,
-                    "Wait when the receiver is down, or answers 408, 421, 425, 429 or 5xx, and says nothing itself (`Retry-After`, 1 s to 1 h).")
+                    "Wait when the receiver is down, or answers 429 or 5xx, and says nothing itself (`Retry-After`, 1 s to 1 h).")
             .between(Duration.ofMillis(100), Duration.ofHours(1))
             .byDefault(Duration.ofSeconds(10));
     static final Key<Boolean> ALLOW_PRIVATE = Key.of(

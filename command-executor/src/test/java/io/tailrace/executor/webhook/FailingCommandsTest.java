@@ -1,0 +1,34 @@
+package io.tailrace.executor.webhook;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FailingCommandsTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "500, false, 23, false",
+        "500, false, 24, true",
+        "502, true, 0, true",
+        "503, false, 999, false",
+        "429, true, 23, false",
+        "503, true, 24, true"
+    })
+    void aRepeatedFailureUsesAnAttempt(int status, boolean othersSucceed, int hours, boolean expected) {
+        FailingCommands failing = new FailingCommands();
+        UUID id = new UUID(0, 1);
+        assertThat(failing.usesAttempt(id, StatusKind.of(status), Instant.EPOCH))
+                .isFalse();
+        if (othersSucceed) {
+            failing.accepted(new UUID(0, 2));
+        }
+
+        assertThat(failing.usesAttempt(id, StatusKind.of(status), Instant.EPOCH.plus(Duration.ofHours(hours))))
+                .isEqualTo(expected);
+    }
+}
