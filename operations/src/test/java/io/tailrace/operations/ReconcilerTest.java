@@ -368,7 +368,7 @@ class ReconcilerTest {
     }
 
     /** In the order of the log: the end of the id, and the turn. */
-    private static List<String> wakes(Stack stack, Tables tables) throws SQLException {
+    static List<String> wakes(Stack stack, Tables tables) throws SQLException {
         List<String> wakes = new ArrayList<>();
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();

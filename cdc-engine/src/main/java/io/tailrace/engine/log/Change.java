@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
  * One change as Debezium has decoded it from the log.
  *
  * @param at where it stood
- * @param columns of the row that was inserted; null when it is none
+ * @param columns of the row that was inserted; null unless the change is a row
  * @param values of these columns, in their order; of a message its content alone
- * @param prefix of the message; null when it is none
+ * @param prefix of the message; null unless the change is a message
  * @param bytes that it takes, roughly
  */
 public record Change(

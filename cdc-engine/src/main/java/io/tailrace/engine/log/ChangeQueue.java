@@ -4,12 +4,16 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /** Changes that were read ahead, bounded in number and in bytes. One thread puts, one takes. */
 final class ChangeQueue {
+
+    /** The server sends a transaction after its commit, so the rest of one normally follows at once. */
+    private static final long UNFINISHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int mostChanges;
     private final long mostBytes;
@@ -26,6 +30,10 @@ final class ChangeQueue {
     /** When the queue was empty last. */
     private long firstNanos;
 
+    /** Changes since the first row of the transaction that is being read; 0 between transactions. */
+    private long unfinished;
+
+    private boolean awaitsCommit;
     private boolean closed;
 
     /**
@@ -50,6 +58,28 @@ final class ChangeQueue {
 
     /** Puts a change in, as soon as there is room. */
     void put(Change change) throws InterruptedException {
+        put(change, false);
+    }
+
+    /** Puts a row in. Only a full batch separates it from the rest of its transaction, whose commands are sorted together. */
+    void putRow(Change change) throws InterruptedException {
+        put(change, true);
+    }
+
+    /** The transaction of the last rows has ended. */
+    void endTransaction() {
+        lock.lock();
+        try {
+            unfinished = 0;
+            if (awaitsCommit) {
+                batchIsThere.signal();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void put(Change change, boolean isRow) throws InterruptedException {
         lock.lockInterruptibly();
         try {
             while (isFull() && !closed) {
@@ -63,6 +93,9 @@ final class ChangeQueue {
                 firstNanos = nanoTime.getAsLong();
             }
             changes.add(change);
+            if (isRow || unfinished > 0) {
+                unfinished++;
+            }
             bytes += change.bytes();
             if (changes.size() == batchSize || isFull()) {
                 batchIsThere.signal();
@@ -79,12 +112,18 @@ final class ChangeQueue {
             long began = nanoTime.getAsLong();
             while (changes.size() < batchSize && !isFull()) {
                 long waited = nanoTime.getAsLong() - (changes.isEmpty() ? began : firstNanos);
-                if (waited >= patienceNanos) {
+                awaitsCommit = waited >= patienceNanos && unfinished > 0 && unfinished >= changes.size();
+                long left = patienceNanos - waited + (awaitsCommit ? UNFINISHED_NANOS : 0);
+                if (left <= 0) {
                     break;
                 }
-                batchIsThere.awaitNanos(patienceNanos - waited);
+                batchIsThere.awaitNanos(left);
             }
             int size = Math.min(changes.size(), batchSize);
+            if (size < batchSize && !isFull() && unfinished < size) {
+                size -= (int) unfinished;
+                firstNanos = nanoTime.getAsLong();
+            }
             List<Change> batch = new ArrayList<>(size);
             for (int i = 0; i < size; i++) {
                 Change change = changes.remove();

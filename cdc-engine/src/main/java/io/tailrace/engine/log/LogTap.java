@@ -47,7 +47,7 @@ final class LogTap {
             throws SQLException, InterruptedException {
         long lsn = received == null ? 0 : received.asLong();
         switch (message.getOperation()) {
-            case INSERT -> queue.put(row(point(message, lsn), message.getNewTupleList()));
+            case INSERT -> queue.putRow(row(point(message, lsn), message.getNewTupleList()));
             case MESSAGE -> {
                 LogicalDecodingMessage told = (LogicalDecodingMessage) message;
                 if (told.getPrefix().startsWith(OURS)) {
@@ -64,6 +64,7 @@ final class LogTap {
 
     private void commit(long lsn) throws InterruptedException {
         commitLsn = lsn;
+        queue.endTransaction();
         long now = System.nanoTime();
         if (now - commitToldNanos > COMMIT_NANOS) {
             commitToldNanos = now;

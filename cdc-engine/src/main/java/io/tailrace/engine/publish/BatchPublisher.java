@@ -49,6 +49,7 @@ public final class BatchPublisher implements ChangeSink {
     private final ChangeMapper mapper;
     private final ResumeCursor cursor;
     private final RawProducer producer;
+    private final OverdueCommands commands;
     private final CommittedOffsets.Desk desk;
     private final EngineMetrics metrics;
     private final BatchWatcher watcher;
@@ -81,6 +82,7 @@ public final class BatchPublisher implements ChangeSink {
         this.mapper = Objects.requireNonNull(mapper);
         this.cursor = Objects.requireNonNull(cursor);
         this.producer = Objects.requireNonNull(producer);
+        this.commands = new OverdueCommands(producer::send);
         this.desk = Objects.requireNonNull(desk);
         this.metrics = Objects.requireNonNull(metrics);
         this.watcher = Objects.requireNonNull(watcher);
@@ -139,7 +141,7 @@ public final class BatchPublisher implements ChangeSink {
             return false;
         }
         LogPoint last = open.commits.get(open.commits.size() - 1);
-        return metrics.ageMicros(last.commitMicros()) > BACKLOG_MICROS;
+        return commands.isBackdated() || metrics.ageMicros(last.commitMicros()) > BACKLOG_MICROS;
     }
 
     private void add(List<Change> changes) {
@@ -149,7 +151,7 @@ public final class BatchPublisher implements ChangeSink {
             if (captured.what() == What.COMMIT || at.txId() == Position.NO_TRANSACTION) {
                 cursor.takeCommit(at.commitLsn());
             } else if (isNew(captured)) {
-                captured.record().ifPresent(this::send);
+                captured.record().ifPresent(record -> send(captured, record));
                 open.take(captured);
             } else {
                 open.skipped++;
@@ -167,11 +169,11 @@ public final class BatchPublisher implements ChangeSink {
                 : cursor.takeRow(at.commitLsn(), at.txId(), at.lsn());
     }
 
-    private void send(RawRecord record) {
+    private void send(Captured captured, RawRecord record) {
         if (open.rows == 0) {
             watcher.reached(Step.BEFORE_SEND, 1);
         }
-        producer.send(record);
+        commands.add(captured, record);
     }
 
     private void write(int rows, Position after) {
@@ -185,6 +187,7 @@ public final class BatchPublisher implements ChangeSink {
     }
 
     private void commit() {
+        commands.flush();
         Open done = open;
         if (!done.commits.isEmpty()) {
             cursor.committedAt(done.commits.get(done.commits.size() - 1).commitMicros() / 1_000);

@@ -166,7 +166,7 @@ public final class Comparison implements AutoCloseable {
         void take(TableRow row);
     }
 
-    /** Gives every row that lacks a record: events by insert time, {@code occurred_at} and id, then commands by {@code created_at} and id. */
+    /** Gives every row that lacks a record: events by insert time, {@code occurred_at} and id, then commands in the order in which they fall due. */
     public void lacking(Taker taker) throws SQLException {
         // Of rows that share an id the topic has had the first ones; which they were only the count can tell.
         String outbox = tables.qualified(tables.outbox());
@@ -194,7 +194,7 @@ public final class Comparison implements AutoCloseable {
                 true,
                 """
                 SELECT %s FROM %s t JOIN tailrace_lacking_command l USING (id) WHERE l.status = 'PENDING' AND NOT l.met
-                ORDER BY written, id
+                ORDER BY greatest(t.run_at, min(t.created_at) OVER (PARTITION BY t.xmin::text, t.ordering_key)), t.run_at, written, id
                 """.formatted(
                         captured(true).selected("created_at", "t.xmin"), tables.qualified(tables.internalCommand())),
                 taker);
@@ -233,7 +233,7 @@ public final class Comparison implements AutoCloseable {
                        c.row_xid, extract(epoch FROM clock_timestamp())
                   FROM pending c LEFT JOIN told USING (id)
                  WHERE c.place IS NOT NULL OR told.not_before <> c.due
-                 ORDER BY c.created_at, c.id
+                 ORDER BY c.place, greatest(c.run_at, c.created_at), c.id
                 """.formatted(tables.qualified(tables.internalCommand()));
         try (PreparedStatement statement = connection.prepareStatement(query)) {
             statement.setString(1, tables.schema());

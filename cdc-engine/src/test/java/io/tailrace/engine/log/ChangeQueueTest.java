@@ -117,6 +117,19 @@ class ChangeQueueTest {
         assertThat(queue.take()).isEmpty();
     }
 
+    @Test
+    void aBatchThatIsNotFullEndsWithATransaction() throws Exception {
+        ChangeQueue queue = new ChangeQueue(100, 0, 10, Duration.ZERO);
+        queue.putRow(change(0));
+        queue.endTransaction();
+        queue.putRow(change(1));
+        assertThat(numbers(queue.take())).containsExactly(0L);
+
+        queue.putRow(change(2));
+        queue.endTransaction();
+        assertThat(numbers(queue.take())).containsExactly(1L, 2L);
+    }
+
     private static void awaitWaiting(Thread thread) {
         thread.setDaemon(true);
         thread.start();

@@ -49,11 +49,11 @@ public final class Compose {
     }
 
     /** A command that is due: the executor takes all it needs from the row, and the place from where this record lands. */
-    public static Outgoing due(Decoded command, String topic) {
+    public static Outgoing due(Decoded command, Place seq, String topic) {
         RawRecord record = command.record();
         Headers.Builder headers = travelling(record, OF_A_DUE_COMMAND)
                 .put(KIND, Kind.COMMAND.text())
-                .put(SEQ, command.seq().text())
+                .put(SEQ, seq.text())
                 .put(TURN, command.turn());
         command.place().ifPresent(place -> headers.put(PLACE, place.text()));
         return new Outgoing(topic, record.key(), record.value(), headers.build());

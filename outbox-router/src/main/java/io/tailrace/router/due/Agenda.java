@@ -33,9 +33,24 @@ public final class Agenda implements Wakes {
 
     private final DueStore store;
     private final WaitingCommands commands;
+    private final DueClock clock;
     private final LongConsumer counted;
-    private Bytes cursor = Bytes.of(new byte[0]);
-    private long nextAt = Long.MIN_VALUE;
+    private final Scan all = new Scan();
+
+    /** Used only while due commands are delayed; it skips them. */
+    private final Scan wakes = new Scan();
+
+    private static final class Scan {
+        Bytes cursor = Bytes.of(new byte[0]);
+        long nextAt = Long.MIN_VALUE;
+
+        void include(Bytes position, long at) {
+            if (isBefore(position, cursor)) {
+                cursor = position;
+            }
+            nextAt = Math.min(nextAt, at);
+        }
+    }
 
     /**
      * Opens the index; the first tick looks where it begins.
@@ -47,6 +62,7 @@ public final class Agenda implements Wakes {
         this.store = store;
         this.commands = new WaitingCommands(notes);
         this.counted = counted;
+        this.clock = new DueClock(this, notes);
         counted.accept(commands.count());
     }
 
@@ -60,10 +76,16 @@ public final class Agenda implements Wakes {
             found.forEach(entry -> store.delete(entry.position()));
             from = DueCodec.after(found.get(found.size() - 1).position());
         }
-        List<DueStore.Entry> first = store.from(cursor, 1);
+        List<DueStore.Entry> first = store.from(all.cursor, 1);
         long earliest =
                 first.isEmpty() ? NOTHING_DUE : DueCodec.instant(first.get(0).position());
         commands.all(note -> DueCodec.instant(note.position()) < earliest).forEach(this::fired);
+        all.nextAt = earliest;
+    }
+
+    /** Decides up to which instant commands are fired. */
+    public DueClock clock() {
+        return clock;
     }
 
     /** Remembers something. A command replaces what waits for the same row. */
@@ -71,10 +93,10 @@ public final class Agenda implements Wakes {
         Bytes position = DueCodec.position(due);
         due.handle(wake -> {}, command -> replace(command, position));
         store.put(position, DueCodec.value(due));
-        if (isBefore(position, cursor)) {
-            cursor = position;
+        all.include(position, due.at());
+        if (due instanceof Due.Wake) {
+            wakes.include(position, due.at());
         }
-        nextAt = Math.min(nextAt, due.at());
     }
 
     /** Forgets something; nothing happens if it is not there. */
@@ -160,12 +182,17 @@ public final class Agenda implements Wakes {
 
     /** Nothing is due before; {@link #NOTHING_DUE} when nothing is at all. */
     public long nextAt() {
-        return nextAt;
+        return all.nextAt;
+    }
+
+    /** No lane is due before this instant. */
+    long nextWakeAt() {
+        return wakes.nextAt;
     }
 
     /** Whether something may be due: one comparison. */
     public boolean isDue(long now) {
-        return nextAt <= now;
+        return all.nextAt <= now;
     }
 
     /**
@@ -175,25 +202,40 @@ public final class Agenda implements Wakes {
      * @param now milliseconds since the epoch
      */
     public void fire(long now, Budget budget, Consumer<Due> action) {
-        while (isDue(now)) {
-            List<DueStore.Entry> entries = store.from(cursor, CHUNK);
+        fire(all, now, budget, action);
+    }
+
+    /** Like {@link #fire}, but leaves commands in the index. */
+    void fireWakes(long now, Budget budget, Consumer<Due> action) {
+        if (isBefore(wakes.cursor, all.cursor)) {
+            wakes.cursor = all.cursor;
+        }
+        fire(wakes, now, budget, action);
+    }
+
+    private void fire(Scan scan, long now, Budget budget, Consumer<Due> action) {
+        while (scan.nextAt <= now) {
+            List<DueStore.Entry> entries = store.from(scan.cursor, CHUNK);
             // From here on the bound is made anew: by the entry at which this ends, and by whatever the actions add.
-            nextAt = NOTHING_DUE;
+            scan.nextAt = NOTHING_DUE;
             for (DueStore.Entry entry : entries) {
                 Due due = DueCodec.due(entry.position(), entry.value());
                 if (due.at() > now || !budget.take()) {
-                    nextAt = Math.min(nextAt, due.at());
+                    scan.nextAt = Math.min(scan.nextAt, due.at());
                     return;
                 }
-                cursor = DueCodec.after(entry.position());
-                store.delete(entry.position());
-                due.handle(wake -> {}, command -> fired(new WaitingCommands.Note(command.source(), entry.position())));
-                action.accept(due);
-                if (isDue(now) || isLast(entry, entries)) {
+                scan.cursor = DueCodec.after(entry.position());
+                if (scan == all || due instanceof Due.Wake) {
+                    store.delete(entry.position());
+                    due.handle(
+                            wake -> {}, command -> fired(new WaitingCommands.Note(command.source(), entry.position())));
+                    action.accept(due);
+                }
+                if (scan.nextAt <= now || isLast(entry, entries)) {
                     // What was added is due as well, perhaps before the next that was read, and the cursor must not
                     // pass it; or more
                     // may stand behind what was read. Either way: read again.
-                    nextAt = Math.min(nextAt, due.at());
+                    scan.nextAt = Math.min(scan.nextAt, due.at());
                     break;
                 }
             }

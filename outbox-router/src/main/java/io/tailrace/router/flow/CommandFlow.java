@@ -1,5 +1,6 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Kind;
@@ -16,6 +17,7 @@ import io.tailrace.router.decode.Malformed;
 import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.deliver.Compose;
 import io.tailrace.router.due.Due;
+import io.tailrace.router.due.DueClock;
 import io.tailrace.router.lane.Change;
 import io.tailrace.router.lane.Heard;
 import io.tailrace.router.lane.LaneEvent;
@@ -96,18 +98,24 @@ public final class CommandFlow {
     }
 
     /**
-     * At once, unless it is ahead of its time or others that are due have not gone yet: those go first. One that is never due is not kept:
+     * A command falls due at its run_at, but not before its commit: the default run_at is the start of the transaction, and must not change
+     * commit order. It is dispatched at once if it was due at its commit and no earlier command waits. One that is never due is not kept:
      * only a change of its row can bring it on, and that comes with a carrier of its own.
      *
      * @param isChange whether the row was there before: what waits of it is replaced, or goes
      */
     private Deed schedule(Decoded command, RawRecord record, long at, boolean isChange) {
         long now = around.clock().millis();
-        boolean isAtOnce = at <= now && !around.agenda().isDue(now);
+        DueClock clock = around.agenda().clock();
+        long limit = clock.limit(now);
+        long committed = committedAt(record, now);
+        boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
+        boolean isAtOnce = isDue && !around.agenda().isDue(limit);
         if (isAtOnce && !isChange) {
             return routeOrPark(record, at);
         }
-        Due.Command wanted = new Due.Command(at, command.seq(), command.turn(), command.rowId(), record);
+        Due.Command wanted =
+                new Due.Command(isDue ? limit : at, command.seq(), command.turn(), command.rowId(), record);
         // An overdue row goes even if a higher turn of it waits: a failover may have lost that turn.
         boolean isOverdue = isChange && command.act().equals("wake");
         if (!isOverdue && around.agenda().covers(wanted, isChange)) {
@@ -116,7 +124,15 @@ public final class CommandFlow {
         if (isAtOnce) {
             return routeOrPark(record, at).then(forget(command));
         }
+        if (at <= now) {
+            return Deed.add(wanted).then(isDue ? () -> clock.queued(limit) : () -> clock.catchUp(committed, now));
+        }
         return at == Router.NOTHING_DUE ? Deed.NONE.then(forget(command)) : Deed.add(wanted);
+    }
+
+    /** The commit time of a raw record, rounded up as run_at is. */
+    static long committedAt(RawRecord record, long otherwise) {
+        return CommitTime.of(record.headers()).orElse(otherwise) + 1;
     }
 
     /** What waits of a row, and its payload with it. */
@@ -128,8 +144,13 @@ public final class CommandFlow {
         return CARRIED.decode(record).match(command -> route(command, dueAt), this::park);
     }
 
+    /** Executors take the epoch of a place from the seq. With an older epoch the command would overtake waiting rows. */
     private Deed route(Decoded command, long dueAt) {
-        return Deed.send(Compose.due(command, dueTopic), () -> around.metrics().due(Topics.COMMANDS, lateness(dueAt)));
+        Place seq = around.past().epochs().current(command.source(), command.seq());
+        return Deed.send(Compose.due(command, seq, dueTopic), () -> {
+            around.past().epochs().dispatched(command.source(), seq);
+            around.metrics().due(Topics.COMMANDS, lateness(dueAt));
+        });
     }
 
     /** What was due before it was committed is late by what we took, which the engine's lag shows, not by its run_at. */

@@ -7,6 +7,7 @@ import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.deliver.Outbound;
 import io.tailrace.router.due.Agenda;
 import io.tailrace.router.due.Due;
+import io.tailrace.router.due.DueClock;
 import io.tailrace.router.lane.Budget;
 import io.tailrace.router.lane.Change;
 import io.tailrace.router.lane.Releaser;
@@ -61,6 +62,8 @@ public final class Router {
     private final Map<String, Intake> intakes;
     private final Map<String, Releaser> releasers;
     private final CommandFlow commands;
+    private final DueClock dueClock;
+    private final Topics topics;
     private boolean hasBegun;
     private boolean mayBeTorn;
 
@@ -77,6 +80,8 @@ public final class Router {
         this.outbound = outbound;
         this.giveUp = giveUp;
         this.commands = commands;
+        this.dueClock = around.agenda().clock();
+        this.topics = topics;
         Map<String, Intake> intake = new HashMap<>();
         intake.put(topics.rawEvents(), new Intake(events::arrived, events::parkOnArrival));
         intake.put(topics.rawCommands(), new Intake(commands::arrived, commands::park));
@@ -105,6 +110,9 @@ public final class Router {
                             .formatted(record.topic()));
         }
         look();
+        if (dueClock.isCatchingUp()) {
+            followBacklog(record);
+        }
         Budget budget = budget(ROWS_PER_RECORD, MILLIS_PER_RECORD);
         fire(budget);
         Deed deed = giveUp.unless(
@@ -112,17 +120,23 @@ public final class Router {
         perform(deed, budget);
     }
 
+    private void followBacklog(RawRecord record) {
+        boolean isCommand = record.topic().equals(topics.rawCommands());
+        if (isCommand || record.topic().equals(topics.rawEvents())) {
+            long now = around.clock().millis();
+            dueClock.read(CommandFlow.committedAt(record, now), isCommand, now);
+        }
+    }
+
     /** When the next tick is wanted, in milliseconds since the epoch; {@link #NOTHING_DUE} when none is. */
     public long nextDue() {
-        return around.agenda().nextAt();
+        return dueClock.nextAt();
     }
 
     /** Fires what is due, as far as the budget of a tick goes. */
     public void tick() {
         look();
-        if (around.agenda().isDue(around.clock().millis())) {
-            fire(budget(ROWS_PER_TICK, MILLIS_PER_TICK));
-        }
+        fire(budget(ROWS_PER_TICK, MILLIS_PER_TICK));
     }
 
     /** Before anything is done: stores can be written now, and not yet when the task is opened. */
@@ -144,6 +158,7 @@ public final class Router {
 
     private void begin(long now) {
         around.agenda().begin();
+        dueClock.opened(now);
         if (mayBeTorn) {
             int torn = around.lanes().mend(now);
             if (torn > 0) {
@@ -162,8 +177,7 @@ public final class Router {
 
     private void fire(Budget budget) {
         long now = around.clock().millis();
-        around.agenda()
-                .fire(now, budget, due -> due.handle(wake -> wake(wake, now, budget), command -> due(command, budget)));
+        dueClock.fire(now, budget, due -> due.handle(wake -> wake(wake, now, budget), command -> due(command, budget)));
     }
 
     private void wake(Due.Wake wake, long now, Budget budget) {

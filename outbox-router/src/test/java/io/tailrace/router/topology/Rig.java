@@ -175,6 +175,7 @@ final class Rig implements AutoCloseable {
     /** A command as the engine writes it. */
     void command(String id, String name, @Nullable String key, Instant runAt) {
         Headers headers = raw(id, name, key, Kind.COMMAND).toBuilder()
+                .put(HeaderName.CE_TIME, clock.instant().toString())
                 .put(HeaderName.NOT_BEFORE, runAt.toEpochMilli())
                 .build();
         pipe(topics.rawCommands(), headers, key == null ? id : key, "payload of " + id);
@@ -183,6 +184,7 @@ final class Rig implements AutoCloseable {
     /** Word of a change to a command. */
     void control(String act, String id, @Nullable String key, int turn, @Nullable String place, @Nullable Instant at) {
         Headers.Builder headers = raw(id, "ship-order", key, Kind.CONTROL).toBuilder()
+                .put(HeaderName.CE_TIME, clock.instant().toString())
                 .put(HeaderName.CONTROL, act)
                 .put(HeaderName.TURN, turn)
                 .putIfPresent(HeaderName.PLACE, place);

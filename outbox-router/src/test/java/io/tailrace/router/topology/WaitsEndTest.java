@@ -231,6 +231,8 @@ class WaitsEndTest {
         }
         try (Rig rig = new Rig(left, new Rig.Instance(List.of(), 300_000, true))) {
             rig.pass(Duration.ofMinutes(1));
+            // An overdue command first waits for a backlog.
+            rig.pass(Duration.ofSeconds(2));
             Rig.Out due = rig.read(COMMANDS).get(0);
             assertThat(due.value()).isNull();
             assertThat(due.text(PAYLOAD)).isEqualTo("omitted");

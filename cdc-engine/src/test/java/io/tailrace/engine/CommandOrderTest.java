@@ -1,0 +1,44 @@
+package io.tailrace.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.recover.Order;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Clock;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Commands that are overdue at their commit reach the raw topic by run_at, from the log and from a recovery. */
+@RealParts
+class CommandOrderTest {
+
+    private static final String INSERT = """
+            INSERT INTO tailrace.internal_command (command_name, ordering_key, run_at) VALUES
+                ('d', 'k', DEFAULT), ('c', 'k', now() - interval '1 minute'), ('a', 'k', now() - interval '3 minutes'),
+                ('e', 'k', DEFAULT), ('b', 'k', now() - interval '2 minutes')""";
+
+    @Test
+    void overdueCommandsOfOneTransactionAreSorted(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String topic = stack.namespace() + ".raw.commands";
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.execute(INSERT);
+            stack.reader().awaitCount(5, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+        }
+        TailraceConfig config = EngineFixture.config(
+                stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
+        stack.execute(EngineFixture.dropSlot(config.slot()), INSERT);
+        new EngineOperations(config)
+                .recover(
+                        new Order(Order.Way.FROM_TABLE, false, Optional.empty(), "test", ""),
+                        Clock.systemUTC(),
+                        line -> {});
+        stack.reader().awaitCount(10, EngineFixture.PATIENCE, topic);
+
+        assertThat(stack.reader().read(topic))
+                .extracting(record -> EngineFixture.header(record, "ce_type"))
+                .containsExactly("a", "b", "c", "d", "e", "a", "b", "c", "d", "e");
+    }
+}
