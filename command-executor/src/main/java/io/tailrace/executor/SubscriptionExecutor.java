@@ -7,7 +7,6 @@ import io.tailrace.broker.Clients;
 import io.tailrace.broker.HiddenTopics;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -19,6 +18,7 @@ import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.claim.DeliveryTable;
 import io.tailrace.executor.claim.HoldTable;
 import io.tailrace.executor.handler.Handlers;
@@ -72,8 +72,6 @@ final class SubscriptionExecutor implements AutoCloseable {
     /** How long a routed topic may be there before it is read. */
     private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
 
-    private static final String PATTERNS = "patterns/";
-
     private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
 
     private final TailraceConfig config;
@@ -107,6 +105,9 @@ final class SubscriptionExecutor implements AutoCloseable {
     /** Whether all topics that existed at the start have offsets. For the thread that follows the topics. */
     private boolean started;
 
+    private final SubscriptionPatterns patterns;
+    private volatile Role role = Role.READ;
+
     /**
      * Opens nothing yet.
      *
@@ -121,6 +122,7 @@ final class SubscriptionExecutor implements AutoCloseable {
             Clock clock) {
         this.config = config.with(asExecutor(config.executor(), subscription));
         this.routes = routes;
+        this.patterns = new SubscriptionPatterns(config, subscription);
         this.subscription = subscription;
         this.handlers = handlers;
         this.clock = clock;
@@ -269,8 +271,19 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private boolean look(Admin admin) {
         try {
+            Role next = patterns.role(admin);
+            if (next != role) {
+                LOG.info(
+                        "Executors of subscription {} differ or differed in their patterns: role={}",
+                        subscription.name(),
+                        next);
+                role = next;
+            }
             follow(admin);
-            return true;
+            if (started && next != Role.AWAIT_HANDOVER) {
+                become(State.READY, "");
+            }
+            return started;
         } catch (KafkaException later) {
             LOG.debug("Topics of {} are looked at later", subscription.name(), later);
             if (!started) {
@@ -319,15 +332,14 @@ final class SubscriptionExecutor implements AutoCloseable {
         LOG.info("Subscription {} reads {}", subscription.name(), all);
         read(all);
         started = true;
-        become(State.READY, "");
     }
 
-    private SubscribedTopics topicsOf(List<String> patterns) {
-        return SubscribedTopics.of(patterns, routes.get(), config.topicNames(), config.subscriptionNames());
+    private SubscribedTopics topicsOf(List<String> events) {
+        return SubscribedTopics.of(events, routes.get(), config.topicNames(), config.subscriptionNames());
     }
 
     private synchronized RoutedOffsets offsets(Admin admin) {
-        String group = feed().group();
+        String group = patterns.group();
         Intake reader = intake;
         return new RoutedOffsets(
                 config,
@@ -342,28 +354,19 @@ final class SubscriptionExecutor implements AutoCloseable {
     /** @param copies new topics whose events are in others too, which are read already */
     private void begin(RoutedOffsets offsets, List<String> routed, List<String> copies) {
         if (!started) {
-            beginNewPatterns(offsets, routed);
+            if (subscription.from() == From.LATEST) {
+                // Topics that no pattern of the previous start leads to are begun at their end.
+                SubscribedTopics known =
+                        topicsOf(offsets.beginning().hasBegun(redelivery) ? patterns.ofPreviousStart() : List.of());
+                offsets.ensure(
+                        routed.stream().filter(topic -> !known.has(topic)).toList(), OffsetSpec.latest());
+            }
+            patterns.store();
         }
         offsets.ensure(copies, rememberedInTheInbox(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
         // Last: until this topic is begun, the subscription counts as new.
         offsets.beginning().ensure(List.of(redelivery));
-    }
-
-    /** With {@code from: latest}, starts at the end of the topics that no pattern of the previous start leads to. */
-    private void beginNewPatterns(RoutedOffsets offsets, List<String> routed) {
-        OperationsTopic operations =
-                new OperationsTopic(config.kafka(), config.topicNames().operations());
-        String current = String.join("\n", subscription.events());
-        if (subscription.from() == From.LATEST) {
-            // Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped.
-            String previous = offsets.beginning().hasBegun(redelivery)
-                    ? operations.read(PATTERNS).getOrDefault(offsets.group(), current)
-                    : "";
-            SubscribedTopics known = topicsOf(previous.lines().toList());
-            offsets.ensure(routed.stream().filter(topic -> !known.has(topic)).toList(), OffsetSpec.latest());
-        }
-        operations.write(PATTERNS, Map.of(offsets.group(), current));
     }
 
     /** The first record whose event the inbox still knows if it was handled: an older one would be handled again. */
@@ -378,7 +381,12 @@ final class SubscriptionExecutor implements AutoCloseable {
     }
 
     private Feed feed() {
-        return Feed.ofSubscription(config, subscription, () -> topics, tags);
+        return Feed.ofSubscription(
+                config,
+                subscription,
+                () -> role == Role.YIELD ? List.of(redelivery) : topics,
+                tags,
+                patterns.newClientId());
     }
 
     private synchronized void read(List<String> begun) {

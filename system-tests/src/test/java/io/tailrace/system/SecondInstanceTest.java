@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,24 @@ class SecondInstanceTest {
             await().atMost(PATIENCE)
                     .until(() -> first.health().isReady() && second.health().isReady());
         }
+    }
+
+    @Test
+    @Tag("long")
+    void lastOfTwoRoutersWritesTheCheckpoint(Stack stack) throws Exception {
+        try (Part first = ready(Stage.ROUTER, withoutHostname(stack, "first"));
+                Part second = ready(Stage.ROUTER, withoutHostname(stack, "second"))) {
+            await().atMost(PATIENCE)
+                    .until(() -> first.health().isReady() && second.health().isReady());
+        }
+        try (Admin admin = stack.admin()) {
+            String group = stack.namespace() + ".router";
+            admin.removeMembersFromConsumerGroup(group, new RemoveMembersFromConsumerGroupOptions())
+                    .all()
+                    .get();
+            admin.deleteConsumerGroups(List.of(group)).all().get();
+        }
+        ready(Stage.ROUTER, withoutHostname(stack, "third")).close();
     }
 
     @Test

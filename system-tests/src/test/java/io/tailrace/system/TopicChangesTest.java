@@ -113,6 +113,23 @@ class TopicChangesTest {
     }
 
     @Test
+    @Tag("long")
+    void olderExecutorSkipsNoEventOfAnAddedPattern() throws Exception {
+        stopExecutors();
+        pipeline.change(settings -> settings.subscription("billing", "sales.order"));
+        startExecutor();
+        pipeline.change(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
+        startExecutor();
+        publish("sales.refund", 2);
+        publish("sales.order", 3);
+        awaitHandled(1, 2, 3);
+
+        executors.remove(1).close();
+        publish("sales.order", 4);
+        awaitHandled(1, 2, 3, 4);
+    }
+
+    @Test
     @Tag("ci")
     void expiredOffsetsAreRestored() throws Exception {
         stopExecutors();

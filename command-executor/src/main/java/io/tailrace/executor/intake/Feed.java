@@ -4,6 +4,7 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -16,10 +17,17 @@ public final class Feed {
     private final String group;
     private final Supplier<List<String>> topics;
     private final RecordReader reader;
+    private final Optional<String> clientId;
     private final Map<String, String> tags;
 
-    private Feed(String group, Supplier<List<String>> topics, RecordReader reader, Map<String, String> tags) {
+    private Feed(
+            String group,
+            Supplier<List<String>> topics,
+            RecordReader reader,
+            Map<String, String> tags,
+            Optional<String> clientId) {
         this.tags = tags;
+        this.clientId = clientId;
         this.group = group;
         this.topics = topics;
         this.reader = reader;
@@ -36,7 +44,8 @@ public final class Feed {
                 Intake.group(config),
                 () -> topics,
                 new DueDecoder(config.topicNames(), config.ceSource(), generation),
-                Map.of());
+                Map.of(),
+                Optional.empty());
     }
 
     /**
@@ -49,7 +58,8 @@ public final class Feed {
             TailraceConfig config,
             SubscriptionConfig subscription,
             Supplier<List<String>> topics,
-            Map<String, String> tags) {
+            Map<String, String> tags,
+            String clientId) {
         return new Feed(
                 config.namespace()
                         .executorGroup(subscription.name(), config.source().name()),
@@ -59,7 +69,8 @@ public final class Feed {
                         config.topicNames(),
                         config.ceSource(),
                         config.topics().partitions()),
-                tags);
+                tags,
+                Optional.of(clientId));
     }
 
     /** Its group; commands have one like it. */
@@ -73,6 +84,10 @@ public final class Feed {
 
     Map<String, String> tags() {
         return tags;
+    }
+
+    Optional<String> clientId() {
+        return clientId;
     }
 
     RecordReader reader() {

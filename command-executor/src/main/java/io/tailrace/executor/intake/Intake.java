@@ -223,6 +223,7 @@ public final class Intake implements AutoCloseable {
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
         settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MILLIS);
+        feed.clientId().ifPresent(id -> settings.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, id));
         return settings;
     }
 

@@ -112,6 +112,15 @@ public final class SubscribedTopics {
         return covers(other, one) ? Optional.of(one) : Optional.empty();
     }
 
+    /** Whether one list of patterns takes all events that another takes, and more. */
+    public static boolean isWider(List<String> wide, List<String> narrow) {
+        return coversAll(wide, narrow) && !coversAll(narrow, wide);
+    }
+
+    private static boolean coversAll(List<String> wide, List<String> narrow) {
+        return narrow.stream().allMatch(pattern -> wide.stream().anyMatch(each -> covers(each, pattern)));
+    }
+
     /** Whether the one takes all that the other takes. */
     private static boolean covers(String wide, String narrow) {
         if (wide.equals(RoutePattern.ALL) || wide.equals(narrow)) {

@@ -1,0 +1,118 @@
+package io.tailrace.executor;
+
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.OperationsTopic;
+import io.tailrace.contract.config.SubscribedTopics;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+
+/**
+ * Compares the event patterns of a subscription with those of its previous start and of the other members of its group. A member's
+ * {@code client.id} ends with a digest of its patterns, which the operations topic resolves. For one thread.
+ */
+final class SubscriptionPatterns {
+
+    /** What a member does while others have different patterns. */
+    enum Role {
+        /** Reads the routed topics. */
+        READ,
+        /** Leaves them to a member with wider patterns, whose events it would skip. */
+        YIELD,
+        /** Reads, but a member with narrower patterns may still skip its events. */
+        AWAIT_HANDOVER
+    }
+
+    private static final String MARK = "-patterns-";
+    private static final String LAST_START = "last-start";
+    private static final AtomicInteger CLIENTS = new AtomicInteger();
+
+    private final OperationsTopic operations;
+    private final String group;
+    private final String prefix;
+    private final String redelivery;
+    private final String own;
+    private final String digest;
+    private final Map<String, String> stored = new HashMap<>();
+
+    SubscriptionPatterns(TailraceConfig config, SubscriptionConfig subscription) {
+        this.operations =
+                new OperationsTopic(config.kafka(), config.topicNames().operations());
+        this.group = config.namespace()
+                .executorGroup(subscription.name(), config.source().name());
+        this.prefix = "patterns/" + group + "/";
+        this.redelivery = config.topicNames().redelivery(subscription.name());
+        this.own = String.join("\n", subscription.events());
+        this.digest = UUID.nameUUIDFromBytes(own.getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, 8);
+    }
+
+    String group() {
+        return group;
+    }
+
+    String newClientId() {
+        return "consumer-" + group + "-" + CLIENTS.incrementAndGet() + MARK + digest;
+    }
+
+    /** Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped. */
+    List<String> ofPreviousStart() {
+        return operations.read(prefix).getOrDefault(LAST_START, own).lines().toList();
+    }
+
+    /** Call this once the topics of new patterns have offsets. */
+    void store() {
+        operations.write(prefix, Map.of(LAST_START, own, digest, own));
+    }
+
+    Role role(Admin admin) {
+        ConsumerGroupDescription described;
+        try {
+            described = Objects.requireNonNull(
+                    Ask.await(admin.describeConsumerGroups(List.of(group)).all())
+                            .get(group));
+        } catch (GroupIdNotFoundException absent) {
+            return Role.READ;
+        }
+        Role role = Role.READ;
+        List<String> ours = own.lines().toList();
+        for (MemberDescription member : described.members()) {
+            List<String> theirs = patternsOf(member.clientId()).lines().toList();
+            if (SubscribedTopics.isWider(theirs, ours)) {
+                return Role.YIELD;
+            }
+            // During a rebalance the members are listed without partitions.
+            boolean mayRead = described.groupState() != GroupState.STABLE
+                    || member.assignment().topicPartitions().stream()
+                            .anyMatch(each -> !each.topic().equals(redelivery));
+            if (mayRead && SubscribedTopics.isWider(ours, theirs)) {
+                role = Role.AWAIT_HANDOVER;
+            }
+        }
+        return role;
+    }
+
+    /** Unknown patterns count as equal to ours. */
+    private String patternsOf(String clientId) {
+        if (!clientId.contains(MARK) || clientId.endsWith(digest)) {
+            return own;
+        }
+        String theirs = clientId.substring(clientId.lastIndexOf(MARK) + MARK.length());
+        if (!stored.containsKey(theirs)) {
+            stored.putAll(operations.read(prefix));
+        }
+        return stored.getOrDefault(theirs, own);
+    }
+}
