@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -47,6 +48,9 @@ final class DeadLetterSelection {
     @Option(names = "--limit", paramLabel = "<n>", description = "At most so many of each, the first in order.")
     private int limit = Integer.MAX_VALUE;
 
+    @Mixin
+    private final WindowOptions times = new WindowOptions();
+
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // by picocli
     private CommandSpec spec;
@@ -80,7 +84,12 @@ final class DeadLetterSelection {
     }
 
     boolean isEverything() {
-        return ids.isEmpty() && reason == null && name == null && key == null && limit == Integer.MAX_VALUE;
+        return ids.isEmpty()
+                && !times.isGiven()
+                && reason == null
+                && name == null
+                && key == null
+                && limit == Integer.MAX_VALUE;
     }
 
     Selection selection() {
@@ -98,7 +107,8 @@ final class DeadLetterSelection {
             // An empty list that were read as "no condition" would select everything.
             throw wrong("--id names no row");
         }
-        return new Selection(rows, checkedReason(), given(name, "--name"), Optional.ofNullable(key), limit);
+        return new Selection(rows, checkedReason(), given(name, "--name"), Optional.ofNullable(key), limit)
+                .failedIn(times.window(spec));
     }
 
     /** As far as can be told without the configuration. */

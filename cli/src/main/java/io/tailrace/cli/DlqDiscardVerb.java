@@ -34,6 +34,7 @@ final class DlqDiscardVerb implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        letters.check();
         TailraceConfig read = config.readReaching(Server.KAFKA, Server.POSTGRES);
         return letters.each(
                 read, config.limitedTo(read), output, "no dead letters to discard", new DeadLetters(read)::discard);

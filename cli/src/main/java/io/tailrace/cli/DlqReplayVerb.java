@@ -74,7 +74,8 @@ final class DlqReplayVerb implements Callable<Integer> {
         Selection asked = selection.selection();
         if (selection.isEverything() && !all && !dryRun) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "say which dead letters (--id, --reason, --name, --key, --limit), or --all");
+                    spec.commandLine(),
+                    "say which dead letters (--id, --reason, --name, --key, --since, --until, --limit), or --all");
         }
         TailraceConfig read = selection.mayBeOfCommands()
                 ? config.readReaching(Server.KAFKA, Server.POSTGRES)

@@ -38,6 +38,7 @@ final class DlqSkipVerb implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        letters.check();
         // Of events only the router is told; the database of any other is reached when it is needed.
         TailraceConfig read = config.readReaching(Server.KAFKA);
         return letters.each(read, config.limitedTo(read), output, "no keys to let go on", new DeadLetters(read)::skip);

@@ -4,23 +4,34 @@ import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Replay;
 import io.tailrace.operations.Selection;
+import io.tailrace.operations.TimeWindow;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
-/** Dead letters that are named one by one, and who does something to them. */
+/** Dead letters that are named one by one or selected by time, and who does something to them. */
 final class NamedLetters {
 
     @Parameters(
             paramLabel = "<row id>",
-            arity = "1..*",
-            description = "Row ids; letter ids where several rows share an id.")
+            arity = "0..*",
+            description = "Row ids; letter ids where several rows share an id. Optional with --since or --until.")
+    private List<String> rowIds = List.of();
+
+    @Mixin
+    private final WindowOptions times = new WindowOptions();
+
+    @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // by picocli
-    private List<String> rowIds;
+    private CommandSpec spec;
 
     @Option(names = "--dry-run", description = "Say what would be done; nothing at all is written.")
     private boolean dryRun;
@@ -34,6 +45,13 @@ final class NamedLetters {
     @Option(names = "--why", paramLabel = "<text>", description = "Why, to be kept.")
     private String why = "";
 
+    /** Refuses a command line that selects nothing, before any server is contacted. */
+    void check() {
+        if (times.window(spec).equals(TimeWindow.ALWAYS) && rowIds.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "say which dead letters: '<row id>', --since or --until");
+        }
+    }
+
     /** What is done to those of one {@code x} that are selected. */
     interface Act {
         Replay.Report to(String x, Selection selected, Replay.Order order);
@@ -46,7 +64,9 @@ final class NamedLetters {
      * @param nothing what is said when there was no such letter
      */
     int each(TailraceConfig config, Set<String> limitedTo, Output output, String nothing, Act act) {
-        Selection selected = Selection.ofRows(new LinkedHashSet<>(rowIds)).ofSources(limitedTo);
+        Selection selected = Selection.ofRows(new LinkedHashSet<>(rowIds))
+                .ofSources(limitedTo)
+                .failedIn(times.window(spec));
         Replay.Order order = new Replay.Order(UUID.randomUUID().toString(), by, dryRun).because(why);
         Set<String> missing = new LinkedHashSet<>(rowIds);
         List<Row> rows = new ArrayList<>();

@@ -6,12 +6,13 @@ import picocli.CommandLine.Command;
 @Command(
         name = "subscriptions",
         description =
-                "Subscriptions: stop their events by name, let them go on, list what is held, forget a removed one.",
+                "Subscriptions: stop their events by name, let them go on, list what is held, rerun past events, forget a removed one.",
         mixinStandardHelpOptions = true,
         subcommands = {
             SubscriptionsForgetVerb.class,
             SubscriptionsHeldVerb.class,
             SubscriptionsPauseVerb.class,
+            SubscriptionsRerunVerb.class,
             SubscriptionsResumeVerb.class
         })
 final class SubscriptionsVerb extends Group {}

@@ -1,5 +1,6 @@
 package io.tailrace.operations;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import java.util.stream.Collectors;
  * @param orderingKey of this key
  * @param sources of these sources, as {@code ce_source} names them; empty for all
  * @param limit at most so many, the first in order; more than zero
+ * @param failed when the row failed last, or its letter was written if that is not known
  */
 public record Selection(
         Set<String> rowIds,
@@ -22,7 +24,8 @@ public record Selection(
         Optional<String> name,
         Optional<String> orderingKey,
         Set<String> sources,
-        int limit) {
+        int limit,
+        TimeWindow failed) {
 
     /** All there are. */
     public static final Selection ALL =
@@ -39,6 +42,17 @@ public record Selection(
         }
     }
 
+    /** Of any time. */
+    public Selection(
+            Set<String> rowIds,
+            Optional<String> reason,
+            Optional<String> name,
+            Optional<String> orderingKey,
+            Set<String> sources,
+            int limit) {
+        this(rowIds, reason, name, orderingKey, sources, limit, TimeWindow.ALWAYS);
+    }
+
     /** Of all sources. */
     public Selection(
             Set<String> rowIds,
@@ -51,12 +65,17 @@ public record Selection(
 
     /** The same of these sources alone, as {@code ce_source} names them; none for all. */
     public Selection ofSources(Set<String> these) {
-        return new Selection(rowIds, reason, name, orderingKey, these, limit);
+        return new Selection(rowIds, reason, name, orderingKey, these, limit, failed);
     }
 
     /** The same, at most so many. */
     public Selection limitedTo(int most) {
-        return new Selection(rowIds, reason, name, orderingKey, sources, most);
+        return new Selection(rowIds, reason, name, orderingKey, sources, most, failed);
+    }
+
+    /** The same, of rows whose last failure lies in a window. */
+    public Selection failedIn(TimeWindow window) {
+        return new Selection(rowIds, reason, name, orderingKey, sources, limit, window);
     }
 
     /** These rows. */
@@ -84,6 +103,7 @@ public record Selection(
     boolean takes(DeadLetter letter) {
         return (rowIds.isEmpty() || rowIds.contains(letter.rowId()) || rowIds.contains(letter.letterId()))
                 && (sources.isEmpty() || sources.contains(letter.source()))
+                && failed.contains(letter.failedAt().orElseGet(() -> Instant.ofEpochMilli(letter.writtenAtMs())))
                 && reason.map(letter.reason()::equals).orElse(true)
                 && name.map(wanted -> takesName(wanted, letter.name())).orElse(true)
                 && orderingKey

@@ -192,3 +192,6 @@ END
 $sql$;
 
 REVOKE ALL ON FUNCTION ${schema}.is_delivered_here(text, uuid) FROM PUBLIC;
+
+-- The last round of "tailrace subscriptions rerun" that reopened the row; null if none has.
+ALTER TABLE ${schema}.delivery ADD COLUMN rerun integer;

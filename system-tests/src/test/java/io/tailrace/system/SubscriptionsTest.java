@@ -13,6 +13,7 @@ import io.tailrace.operations.DeadLetter;
 import io.tailrace.operations.Pauses;
 import io.tailrace.operations.Replay;
 import io.tailrace.operations.Selection;
+import io.tailrace.operations.TimeWindow;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -23,6 +24,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +112,11 @@ class SubscriptionsTest {
         String place = column(dead, "place");
         String turn = column(dead, "turn");
         Selection selected = Selection.ofRows(Set.of(dead.toString()));
+        Instant failed = letter.failedAt().orElseThrow();
+        assertThat(pipeline.deadLetters().list(BILLING, selected.failedIn(new TimeWindow(Instant.MIN, failed))))
+                .isEmpty();
+        assertThat(pipeline.deadLetters().list(BILLING, selected.failedIn(new TimeWindow(failed, Instant.MAX))))
+                .hasSize(1);
         Replay.Order tooSoon = new Replay.Order("r-0", "tester", false);
         assertThat(pipeline.deadLetters().replay(BILLING, selected, tooSoon).count(Replay.Outcome.REPLAYED))
                 .isEqualTo(1);

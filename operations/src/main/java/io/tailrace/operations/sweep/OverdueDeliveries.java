@@ -67,7 +67,13 @@ public final class OverdueDeliveries {
             long rawOffset,
             Place place,
             int turn,
-            boolean isDead) {}
+            boolean isDead) {
+
+        /** The same row with another revision. */
+        public Row atTurn(int next) {
+            return new Row(id, name, orderingKey, rawPartition, rawOffset, place, next, isDead);
+        }
+    }
 
     /** Takes some of them. */
     @FunctionalInterface

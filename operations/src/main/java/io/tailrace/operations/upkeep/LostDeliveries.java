@@ -1,16 +1,13 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Kind;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.Redeliveries;
 import io.tailrace.operations.sweep.InHand;
 import io.tailrace.operations.sweep.KeptEvents;
 import io.tailrace.operations.sweep.KeptEvents.Kept;
@@ -22,19 +19,8 @@ import io.tailrace.operations.sweep.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InterruptException;
 
 /**
  * Overdue events of a subscription, sent to its executors as a lane would release them: read again from where they were captured or, if
@@ -43,11 +29,6 @@ import org.apache.kafka.common.errors.InterruptException;
  * another row waits. Used by one thread.
  */
 final class LostDeliveries implements Overdue {
-
-    private static final int MAX_BLOCK_MS = 30_000;
-
-    /** Payloads that are sent before the next are read. */
-    private static final int BATCH_BYTES = 8 << 20;
 
     private final TailraceConfig config;
     private final String subscription;
@@ -73,54 +54,17 @@ final class LostDeliveries implements Overdue {
         Seen[] sent = {Seen.NONE};
         try (RecordsByOffset raw =
                         new RecordsByOffset(config.kafka(), config.topicNames().rawEvents());
-                KafkaProducer<byte[], byte[]> producer = Clients.producer(settings())) {
+                Redeliveries out = new Redeliveries(config, subscription)) {
             rows.each(connection, overdue, but, waiting, some -> {
-                sendAll(connection, some, raw, producer);
+                for (Row row : some) {
+                    out.add(row, find(connection, row, raw));
+                }
+                out.flush();
                 long dead = some.stream().filter(Row::isDead).count();
                 sent[0] = sent[0].plus(new Seen(some.size() - dead, dead, 0));
             });
         }
         return sent[0];
-    }
-
-    private Map<String, Object> settings() {
-        Map<String, Object> settings = ClientSettings.producer(config.kafka());
-        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
-        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        return settings;
-    }
-
-    /** A payload may take megabytes, so not all are in memory at once. */
-    private void sendAll(
-            Connection connection, List<Row> some, RecordsByOffset raw, KafkaProducer<byte[], byte[]> producer)
-            throws SQLException {
-        List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
-        long bytes = 0;
-        for (Row row : some) {
-            ProducerRecord<byte[], byte[]> next = record(row, find(connection, row, raw));
-            records.add(next);
-            bytes += next.value() == null ? 0 : next.value().length;
-            if (bytes >= BATCH_BYTES) {
-                send(producer, records);
-                records.clear();
-                bytes = 0;
-            }
-        }
-        send(producer, records);
-    }
-
-    private static void send(KafkaProducer<byte[], byte[]> producer, List<ProducerRecord<byte[], byte[]>> records) {
-        List<Future<RecordMetadata>> sent = new ArrayList<>();
-        records.forEach(record -> sent.add(producer.send(record)));
-        try {
-            for (Future<RecordMetadata> each : sent) {
-                each.get();
-            }
-        } catch (ExecutionException failed) {
-            throw new KafkaException("overdue events could not be sent again", failed.getCause());
-        } catch (InterruptedException stopping) {
-            throw new InterruptException(stopping);
-        }
     }
 
     private Optional<Kept> find(Connection connection, Row row, RecordsByOffset raw) throws SQLException {
@@ -140,34 +84,6 @@ final class LostDeliveries implements Overdue {
                 .isEmpty();
     }
 
-    private ProducerRecord<byte[], byte[]> record(Row row, Optional<Kept> event) {
-        Bytes payload = event.map(Kept::payload).orElse(null);
-        Headers.Builder headers = event.map(each -> each.headers().toBuilder()).orElseGet(() -> ofTheRowAlone(row));
-        headers.put(HeaderName.KIND, Kind.REDELIVERY.text())
-                .put(HeaderName.SEQ, row.place().text())
-                .put(HeaderName.PLACE, row.place().text())
-                .put(HeaderName.TURN, row.turn())
-                .put(HeaderName.PAYLOAD, event.isEmpty() ? "omitted" : payload == null ? "null" : "inline")
-                .put(HeaderName.ORIGIN_TOPIC, config.topicNames().rawEvents())
-                .put(HeaderName.ORIGIN_PARTITION, row.rawPartition())
-                .put(HeaderName.ORIGIN_OFFSET, row.rawOffset());
-        if (event.isEmpty() && !row.isDead()) {
-            headers.put(HeaderName.KIND, Kind.BURY.text())
-                    .put(HeaderName.REASON, Reason.ROW_GONE.text())
-                    .put(HeaderName.STAGE, "upkeep")
-                    .put(HeaderName.ERROR_CLASS, "RowGone")
-                    .put(HeaderName.ERROR_MESSAGE, "neither the raw topic nor the outbox has the event any more");
-        }
-        byte[] key = Bytes.utf8(row.orderingKey() == null ? row.id().toString() : row.orderingKey())
-                .array();
-        return new ProducerRecord<>(
-                config.topicNames().redelivery(subscription),
-                null,
-                key,
-                payload == null ? null : payload.array(),
-                KafkaHeaders.to(headers.build()));
-    }
-
     /** A topic that was made anew has something else there. */
     private static boolean isOf(Row row, ConsumerRecord<byte[], byte[]> record) {
         Headers headers = KafkaHeaders.from(record.headers());
@@ -177,13 +93,5 @@ final class LostDeliveries implements Overdue {
                 && headers.text(HeaderName.CE_ID)
                         .filter(row.id().toString()::equals)
                         .isPresent();
-    }
-
-    private Headers.Builder ofTheRowAlone(Row row) {
-        return Headers.builder()
-                .put(HeaderName.CE_ID, row.id().toString())
-                .putIfPresent(HeaderName.CE_TYPE, row.name())
-                .put(HeaderName.CE_SOURCE, config.ceSource())
-                .putIfPresent(HeaderName.CE_PARTITIONKEY, row.orderingKey());
     }
 }

@@ -1,0 +1,25 @@
+package io.tailrace.operations;
+
+import java.time.Instant;
+
+/**
+ * A span of time.
+ *
+ * @param since inclusive; {@link Instant#MIN} for no lower bound
+ * @param until exclusive; {@link Instant#MAX} for no upper bound
+ */
+public record TimeWindow(Instant since, Instant until) {
+
+    /** Has no bounds. */
+    public static final TimeWindow ALWAYS = new TimeWindow(Instant.MIN, Instant.MAX);
+
+    public TimeWindow {
+        if (!since.isBefore(until)) {
+            throw new IllegalArgumentException("since (%s) must be before until (%s)".formatted(since, until));
+        }
+    }
+
+    boolean contains(Instant instant) {
+        return !instant.isBefore(since) && instant.isBefore(until);
+    }
+}

@@ -1,0 +1,40 @@
+package io.tailrace.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Commands that fell due while engine and router were away run in the order of their run_at. */
+@RealParts
+@Tag("long")
+class OverdueOrderTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(120);
+
+    @Test
+    void commandsRunInTheOrderInWhichTheyFellDue(Stack stack) throws Exception {
+        App app = App.on(stack);
+        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.route("shop.*"))) {
+            pipeline.start(Stage.ENGINE).stop(Stage.ENGINE);
+            try (Connection connection = stack.connect()) {
+                for (int n : List.of(3, 1, 2)) {
+                    App.commandLater(connection, "k", "{\"n\":" + n + "}", n * 2_000);
+                }
+            }
+            await().atMost(PATIENCE)
+                    .until(() ->
+                            app.number("SELECT count(*) FROM tailrace.internal_command WHERE run_at > now()") == 0);
+            pipeline.start(Stage.EXECUTOR, Stage.ROUTER, Stage.ENGINE);
+
+            await().atMost(PATIENCE).until(() -> app.effectsOf("k").size() == 3);
+            assertThat(app.effectsOf("k")).containsExactly(1, 2, 3);
+        }
+    }
+}
