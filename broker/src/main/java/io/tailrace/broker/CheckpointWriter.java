@@ -7,6 +7,7 @@ import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
@@ -24,6 +25,7 @@ public final class CheckpointWriter implements AutoCloseable {
     private static final long INTERVAL_SECONDS = 30;
     private static final long STOP_TIMEOUT_MS = 5_000;
 
+    private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread;
 
     /** Starts to watch the groups of the router and of the executors. */
@@ -32,8 +34,7 @@ public final class CheckpointWriter implements AutoCloseable {
         groups.add(new OffsetCheckpoint(config, config.namespace().routerApplicationId()));
         thread = start(() -> {
             try {
-                while (true) {
-                    TimeUnit.SECONDS.sleep(INTERVAL_SECONDS);
+                while (!closing.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
                     withAdmin(config, Level.DEBUG, admin -> groups.forEach(group -> saveIfAllowed(group, admin)));
                 }
             } catch (InterruptedException closed) {
@@ -101,6 +102,7 @@ public final class CheckpointWriter implements AutoCloseable {
 
     @Override
     public void close() {
+        closing.countDown();
         thread.interrupt();
     }
 }

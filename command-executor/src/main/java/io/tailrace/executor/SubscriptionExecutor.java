@@ -106,7 +106,6 @@ final class SubscriptionExecutor implements AutoCloseable {
     private boolean started;
 
     private final SubscriptionPatterns patterns;
-    private volatile Role role = Role.READ;
 
     /**
      * Opens nothing yet.
@@ -271,16 +270,9 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private boolean look(Admin admin) {
         try {
-            Role next = patterns.role(admin);
-            if (next != role) {
-                LOG.info(
-                        "Executors of subscription {} differ or differed in their patterns: role={}",
-                        subscription.name(),
-                        next);
-                role = next;
-            }
+            patterns.compareWithMembers(admin);
             follow(admin);
-            if (started && next != Role.AWAIT_HANDOVER) {
+            if (started && patterns.role() != Role.AWAIT_HANDOVER) {
                 become(State.READY, "");
             }
             return started;
@@ -384,7 +376,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         return Feed.ofSubscription(
                 config,
                 subscription,
-                () -> role == Role.YIELD ? List.of(redelivery) : topics,
+                () -> patterns.role() == Role.YIELD ? List.of(redelivery) : topics,
                 tags,
                 patterns.newClientId());
     }

@@ -17,6 +17,8 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Compares the event patterns of a subscription with those of its previous start and of the other members of its group. A member's
@@ -34,6 +36,8 @@ final class SubscriptionPatterns {
         AWAIT_HANDOVER
     }
 
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionPatterns.class);
+
     private static final String MARK = "-patterns-";
     private static final String LAST_START = "last-start";
     private static final AtomicInteger CLIENTS = new AtomicInteger();
@@ -45,6 +49,7 @@ final class SubscriptionPatterns {
     private final String own;
     private final String digest;
     private final Map<String, String> stored = new HashMap<>();
+    private volatile Role current = Role.READ;
 
     SubscriptionPatterns(TailraceConfig config, SubscriptionConfig subscription) {
         this.operations =
@@ -77,7 +82,20 @@ final class SubscriptionPatterns {
         operations.write(prefix, Map.of(LAST_START, own, digest, own));
     }
 
-    Role role(Admin admin) {
+    /** As of the last comparison. For any thread. */
+    Role role() {
+        return current;
+    }
+
+    void compareWithMembers(Admin admin) {
+        Role next = findRole(admin);
+        if (next != current) {
+            LOG.info("The patterns of the group's other executors have changed: group={} role={}", group, next);
+            current = next;
+        }
+    }
+
+    private Role findRole(Admin admin) {
         ConsumerGroupDescription described;
         try {
             described = Objects.requireNonNull(
