@@ -85,6 +85,11 @@ public final class DueClock {
         }
     }
 
+    /** The instant at which to queue a command that is due: its commit, but not before the last one queued. */
+    public long queuePosition(long committed, long now) {
+        return Math.min(limit(now), Math.max(committed, queuedAt));
+    }
+
     /** A command that is due was queued at this instant, behind others. */
     public void queued(long at) {
         if (at != queuedAt) {

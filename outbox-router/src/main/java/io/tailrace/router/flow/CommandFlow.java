@@ -107,15 +107,14 @@ public final class CommandFlow {
     private Deed schedule(Decoded command, RawRecord record, long at, boolean isChange) {
         long now = around.clock().millis();
         DueClock clock = around.agenda().clock();
-        long limit = clock.limit(now);
         long committed = committedAt(record, now);
         boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
-        boolean isAtOnce = isDue && !around.agenda().isDue(limit);
+        boolean isAtOnce = isDue && !around.agenda().isDue(clock.limit(now));
         if (isAtOnce && !isChange) {
             return routeOrPark(record, at);
         }
-        Due.Command wanted =
-                new Due.Command(isDue ? limit : at, command.seq(), command.turn(), command.rowId(), record);
+        long position = isDue ? clock.queuePosition(committed, now) : at;
+        Due.Command wanted = new Due.Command(position, command.seq(), command.turn(), command.rowId(), record);
         // An overdue row goes even if a higher turn of it waits: a failover may have lost that turn.
         boolean isOverdue = isChange && command.act().equals("wake");
         if (!isOverdue && around.agenda().covers(wanted, isChange)) {
@@ -125,7 +124,7 @@ public final class CommandFlow {
             return routeOrPark(record, at).then(forget(command));
         }
         if (at <= now) {
-            return Deed.add(wanted).then(isDue ? () -> clock.queued(limit) : () -> clock.catchUp(committed, now));
+            return Deed.add(wanted).then(isDue ? () -> clock.queued(position) : () -> clock.catchUp(committed, now));
         }
         return at == Router.NOTHING_DUE ? Deed.NONE.then(forget(command)) : Deed.add(wanted);
     }

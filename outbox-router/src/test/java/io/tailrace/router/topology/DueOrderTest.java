@@ -65,6 +65,21 @@ class DueOrderTest {
     }
 
     @Test
+    void aDelayedCommandDoesNotOvertakeAnEarlierCommitBehindABurst() {
+        try (Rig rig = new Rig(CONTEXT)) {
+            for (int n = 0; n < 300; n++) {
+                command(rig, "burst " + n, 0, 10);
+            }
+            rig.clock.advance(Duration.ofSeconds(20));
+            command(rig, "at once", 17, 17);
+            command(rig, "a second later", 17, 18);
+            rig.pass(HOUR);
+
+            assertThat(rig.ids(COMMANDS)).endsWith("burst 299", "at once", "a second later");
+        }
+    }
+
+    @Test
     void aBacklogDelaysNoRetryAndNoCommandForMoreThanAMinute() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pass(HOUR);
