@@ -64,7 +64,7 @@ public final class KafkaCheck {
     /**
      * What a start refuses.
      *
-     * @param further definitions besides those of producer, consumer and admin client
+     * @param further the definitions of Kafka Streams, for a part that runs it
      */
     public static List<Problem> problems(KafkaConfig kafka, ConfigDef... further) {
         List<Problem> problems = new ArrayList<>();
@@ -80,7 +80,8 @@ public final class KafkaCheck {
         boolean valuesKnown = !properties.containsKey("config.providers");
         properties.forEach((name, value) -> {
             PropertyRules.Rule rule = PropertyRules.of(name);
-            ConfigDef.ConfigKey key = keys.get(PropertyRules.bare(name));
+            // Only Kafka Streams reads a prefixed property: other parts need not have the classes that it names.
+            ConfigDef.ConfigKey key = keys.get(further.length == 0 ? name : PropertyRules.bare(name));
             if (rule.effect() == PropertyRules.Effect.REFUSED && rule.objectsTo(value)) {
                 problems.add(problem(name, rule.message()));
             } else if (valuesKnown && key != null && rule.passes(value)) {

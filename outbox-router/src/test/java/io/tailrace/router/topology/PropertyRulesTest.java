@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.KafkaCheck;
 import io.tailrace.broker.PropertyRules;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
@@ -39,6 +40,14 @@ class PropertyRulesTest {
                         .filter(name -> !PropertyRules.classifies(name)))
                 .as("to be added to PropertyRules")
                 .isEmpty();
+    }
+
+    @Test
+    void onlyTheRouterNeedsThePluginsOfPrefixedProperties() {
+        KafkaConfig kafka = new KafkaConfig("127.0.0.1:1", Map.of("producer.interceptor.classes", "example.Absent"));
+
+        assertThat(KafkaCheck.problems(kafka)).isEmpty();
+        assertThat(StreamsProperties.problems(kafka)).singleElement().asString().contains("not on the class path");
     }
 
     @Test
