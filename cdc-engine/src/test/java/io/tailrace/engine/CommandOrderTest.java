@@ -19,6 +19,11 @@ class CommandOrderTest {
                 ('d', 'k', DEFAULT), ('c', 'k', now() - interval '1 minute'), ('a', 'k', now() - interval '3 minutes'),
                 ('e', 'k', DEFAULT), ('b', 'k', now() - interval '2 minutes')""";
 
+    /** As a delay of zero and then the default run_at leave them. */
+    private static final String FOR_NOW = """
+            INSERT INTO tailrace.internal_command (command_name, ordering_key, run_at, created_at) VALUES
+                ('f', 'k', now() + interval '5 ms', now() + interval '6 ms'), ('g', 'k', now(), now() + interval '7 ms')""";
+
     @Test
     void overdueCommandsOfOneTransactionAreSorted(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
@@ -30,15 +35,16 @@ class CommandOrderTest {
         TailraceConfig config = EngineFixture.config(
                 stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
         stack.execute(EngineFixture.dropSlot(config.slot()), INSERT);
+        stack.execute(FOR_NOW);
         new EngineOperations(config)
                 .recover(
                         new Order(Order.Way.FROM_TABLE, false, Optional.empty(), "test", ""),
                         Clock.systemUTC(),
                         line -> {});
-        stack.reader().awaitCount(10, EngineFixture.PATIENCE, topic);
+        stack.reader().awaitCount(12, EngineFixture.PATIENCE, topic);
 
         assertThat(stack.reader().read(topic))
                 .extracting(record -> EngineFixture.header(record, "ce_type"))
-                .containsExactly("a", "b", "c", "d", "e", "a", "b", "c", "d", "e");
+                .containsExactly("a", "b", "c", "d", "e", "a", "b", "c", "d", "e", "f", "g");
     }
 }

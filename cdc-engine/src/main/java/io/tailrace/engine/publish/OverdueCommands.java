@@ -24,7 +24,7 @@ final class OverdueCommands {
     /** A larger transaction is sorted in parts. */
     private static final long MOST_BYTES = 8L << 20;
 
-    /** A run_at so long before the commit is rarely the default. */
+    /** A run_at closer to the commit means "now", by one clock or another. Such commands keep their insert order. */
     private static final long BACKDATED_MILLIS = 1_000;
 
     private record Entry(RawRecord record, long runAt) {}
@@ -55,7 +55,8 @@ final class OverdueCommands {
         }
         transaction = change.at().txId();
         committed = change.at().commitMicros() / 1_000 + 1;
-        Entry entry = new Entry(record, runAt.getAsLong());
+        long given = runAt.getAsLong();
+        Entry entry = new Entry(record, given > committed ? given : Math.min(given, committed - BACKDATED_MILLIS));
         if (isDue(entry)) {
             isSorted &= entry.runAt() >= lastRunAt;
             lastRunAt = entry.runAt();

@@ -194,7 +194,9 @@ public final class Comparison implements AutoCloseable {
                 true,
                 """
                 SELECT %s FROM %s t JOIN tailrace_lacking_command l USING (id) WHERE l.status = 'PENDING' AND NOT l.met
-                ORDER BY greatest(t.run_at, min(t.created_at) OVER (PARTITION BY t.xmin::text, t.ordering_key)), t.run_at, written, id
+                WINDOW tx AS (PARTITION BY t.xmin::text, t.ordering_key)
+                ORDER BY CASE WHEN t.run_at < min(t.created_at) OVER tx - interval '1 s' THEN min(t.created_at) OVER tx
+                    ELSE greatest(t.run_at, t.created_at) END, t.run_at, written, id
                 """.formatted(
                         captured(true).selected("created_at", "t.xmin"), tables.qualified(tables.internalCommand())),
                 taker);

@@ -28,7 +28,8 @@ public final class OverdueRows implements Overdue {
     /** A command falls due at its run_at, but not before its transaction inserted the first command of its key. */
     private static final String FIND = """
             SELECT r.id, r.xmin::text::bigint, coalesce(r.place, 9223372036854775807),
-                date_part('epoch', greatest(r.run_at, min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key))),
+                date_part('epoch', CASE WHEN r.run_at < min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) - interval '1 s'
+                    THEN min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) ELSE greatest(r.run_at, r.created_at) END),
                 date_part('epoch', r.run_at), date_part('epoch', r.created_at)""";
 
     /**
