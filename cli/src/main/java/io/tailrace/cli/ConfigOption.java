@@ -9,9 +9,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -126,6 +129,10 @@ class ConfigOption {
     }
 
     private static final class ThisMachine implements Surroundings {
+
+        /** A second read of a pipe or a terminal would find nothing, or wait for ever. */
+        private static final Map<Path, String> READ_ONCE = new ConcurrentHashMap<>();
+
         @Override
         public Optional<String> variable(String name) {
             String value = System.getenv(name);
@@ -137,7 +144,17 @@ class ConfigOption {
 
         @Override
         public String file(String path) throws IOException {
-            return TextFile.read(Path.of(path));
+            Path file = Path.of(path);
+            String text = READ_ONCE.get(file);
+            if (text == null) {
+                boolean isStream =
+                        Files.readAttributes(file, BasicFileAttributes.class).isOther();
+                text = TextFile.read(file);
+                if (isStream) {
+                    READ_ONCE.put(file, text);
+                }
+            }
+            return text;
         }
     }
 }

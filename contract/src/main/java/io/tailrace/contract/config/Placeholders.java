@@ -39,8 +39,7 @@ final class Placeholders {
         }
         return new Secret(filled, () -> {
             try {
-                // A file is empty while it is rewritten, and a pipe after it was read.
-                return Optional.of(fill(text)).filter(value -> !value.isEmpty());
+                return Optional.of(fill(text, false));
             } catch (Unreadable beingReplaced) {
                 return Optional.empty();
             }
@@ -48,6 +47,10 @@ final class Placeholders {
     }
 
     String fill(String text) throws Unreadable {
+        return fill(text, true);
+    }
+
+    private String fill(String text, boolean acceptsEmptyFile) throws Unreadable {
         Matcher found = FORM.matcher(text);
         StringBuilder filled = new StringBuilder();
         int end = 0;
@@ -59,8 +62,14 @@ final class Placeholders {
                 filled.append("${");
             } else if (!found.group().endsWith("}")) {
                 throw new Unreadable("has a '${' without its '}'");
+            } else if (inner.startsWith(FILE)) {
+                String content = file(inner.substring(FILE.length()));
+                if (content.isEmpty() && !acceptsEmptyFile) {
+                    throw new Unreadable("names a file that is empty, as it is while it is rewritten");
+                }
+                filled.append(content);
             } else {
-                filled.append(inner.startsWith(FILE) ? file(inner.substring(FILE.length())) : variable(inner));
+                filled.append(variable(inner));
             }
         }
         return filled.append(text, end, text.length()).toString();
