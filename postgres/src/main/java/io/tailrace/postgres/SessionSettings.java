@@ -16,11 +16,9 @@ public final class SessionSettings {
             // How values are written and statements are read.
             "bytea_output=hex",
             "extra_float_digits=3",
-            "IntervalStyle=postgres",
             "array_nulls=on",
             "backslash_quote=safe_encoding",
             "standard_conforming_strings=on",
-            "transform_null_equals=off",
             "quote_all_identifiers=off",
             // Transactions. Each part sets the limits that it needs.
             "default_transaction_isolation=read committed",
@@ -37,6 +35,9 @@ public final class SessionSettings {
     private static final List<String> WITHOUT_HANDLERS = List.of(
             "default_transaction_read_only=off",
             "default_table_access_method=heap",
+            // The executor's statements do not depend on these two; the results of a handler's SQL may.
+            "IntervalStyle=postgres",
+            "transform_null_equals=off",
             "jit=off",
             "enable_indexscan=on",
             // Clean-up walks a table by page ranges, from its first page.

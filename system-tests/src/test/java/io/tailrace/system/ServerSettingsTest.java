@@ -134,7 +134,7 @@ class ServerSettingsTest {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(app.effectsOf("k")).hasSize(10).isSorted());
         assertThat(app.text("SELECT string_agg(DISTINCT seen, ' | ') FROM app.effect"))
-                .isEqualTo("read committed/local/app, tailrace, pg_catalog");
+                .isEqualTo("read committed/local/1-2/app, tailrace, pg_catalog");
         Commands commands = new Commands(pipeline.config().source());
         assertThat(commands.count(Optional.of("shop.*"))).containsValue(10L);
 
@@ -166,7 +166,7 @@ class ServerSettingsTest {
                 "CREATE ROLE " + role + " LOGIN SUPERUSER",
                 "CREATE FUNCTION app.pg_is_in_recovery() RETURNS boolean RETURN true",
                 "ALTER TABLE app.effect ADD seen text DEFAULT concat_ws('/', current_setting('transaction_isolation'),"
-                        + " current_setting('synchronous_commit'), replace(current_setting('search_path'), '\"', ''))");
+                        + " current_setting('synchronous_commit'), interval '14 months', replace(current_setting('search_path'), '\"', ''))");
         stack.execute(Stream.of(HOSTILE.split(";"))
                 .map(setting -> "ALTER ROLE " + role + " SET " + setting)
                 .toArray(String[]::new));
