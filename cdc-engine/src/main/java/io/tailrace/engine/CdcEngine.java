@@ -244,7 +244,7 @@ public final class CdcEngine implements Part {
             state.giveUp(String.valueOf(refused.getMessage()), awaited && !firstOutcome.isDone());
             firstOutcome.completeExceptionally(refused);
         } catch (RuntimeException | Error bug) {
-            LOG.error("The engine has a bug and stands still: slot={}", config.slot(), bug);
+            LOG.error("The engine has a bug and has stopped; restart the process: slot={}", config.slot(), bug);
             state.become(Health.State.FAILED, bug.toString());
             firstOutcome.completeExceptionally(bug);
         } finally {

@@ -110,7 +110,7 @@ final class Silence {
         state.heartbeatObstacle(obstacle.orElse(""));
         if (obstacle.isPresent() && !refused) {
             LOG.warn(
-                    "Heartbeats cannot be written; rows flow, but how far behind they are, and whether silence is one, nobody can tell: slot={} {}",
+                    "Heartbeats cannot be written; rows flow, but the engine cannot measure its lag or detect a dead stream: slot={} {}",
                     slot,
                     obstacle.get());
         } else if (obstacle.isEmpty() && refused) {

@@ -114,7 +114,9 @@ record HandlerJars(Handlers handlers, List<String> warnings) {
         if (warnings.isEmpty()) {
             return config;
         }
-        warnings.forEach(warning -> LOG.warn("{}. Until then executor.on-missing-handler is wait", warning));
+        warnings.forEach(warning -> LOG.warn(
+                "{}. Until that is corrected and the executor restarted, executor.on-missing-handler is wait",
+                warning));
         ExecutorConfig given = config.executor();
         return config.with(new ExecutorConfig(
                 given.workers(),

@@ -258,12 +258,12 @@ final class SubscriptionExecutor implements AutoCloseable {
                 wait = look(admin) ? LOOK_EVERY : BEFORE_NEXT_TRY;
             }
         } catch (StartRefused refused) {
-            LOG.error("Subscription {} does not go on: {}", subscription.name(), refused.getMessage());
+            LOG.error("Subscription {} stops until a restart: {}", subscription.name(), refused.getMessage());
             become(State.FAILED, String.valueOf(refused.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException bug) {
-            LOG.error("Bug in subscription {}, new topics are not seen any more", subscription.name(), bug);
+            LOG.error("Bug in subscription {}, restart the executor", subscription.name(), bug);
             become(State.FAILED, bug.toString());
         }
     }

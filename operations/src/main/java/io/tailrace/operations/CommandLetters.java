@@ -131,7 +131,7 @@ final class CommandLetters {
 
     private static Row toGiveUp(Row judged) {
         if (judged.letter().isOrder()) {
-            return clearable(judged.letter(), "word about a row, not a row");
+            return clearable(judged.letter(), "a control record, not a row");
         }
         return isDead(judged) && judged.outcome() != Outcome.RUNNING
                 ? clearable(judged.letter(), "row dead, it is cancelled first")

@@ -156,7 +156,9 @@ public final class Replay {
             return new Row(
                     letter,
                     Outcome.MALFORMED,
-                    letter.isOrder() ? "word about a row, not a row: give an order again" : "insert a corrected row");
+                    letter.isOrder()
+                            ? "a control record, not a row: if it was an operator's action, repeat that; then discard this letter"
+                            : "insert a corrected row");
         }
 
         /** The outcome, and why. */

@@ -276,9 +276,12 @@ class CommandLettersTest {
         String order = "shop.raw.commands-0@7";
         parked.parkMalformed(Topics.COMMANDS, order, "control");
         assertThat(texts(replay(ORDER)))
-                .isEqualTo(Map.of(order, "malformed: word about a row, not a row: give an order again"));
+                .isEqualTo(
+                        Map.of(
+                                order,
+                                "malformed: a control record, not a row: if it was an operator's action, repeat that; then discard this letter"));
         assertThat(texts(deadLetters.discard(Topics.COMMANDS, Set.of(order), ORDER)))
-                .isEqualTo(Map.of(order, "cleared: word about a row, not a row"));
+                .isEqualTo(Map.of(order, "cleared: a control record, not a row"));
         assertThat(deadLetters.list(Topics.COMMANDS, Selection.ALL)).isEmpty();
     }
 

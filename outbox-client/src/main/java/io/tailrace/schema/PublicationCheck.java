@@ -51,7 +51,7 @@ final class PublicationCheck {
                     "the publication",
                     "present",
                     Difference.ABSENT,
-                    "rows committed meanwhile are not published; if none were, run tailrace db migrate");
+                    "rows committed meanwhile are not published; run tailrace db migrate, which creates it or prints the steps");
             return check.found;
         }
         check.properties(connection);
@@ -80,7 +80,7 @@ final class PublicationCheck {
             boolean wanted = property.equals("insert") || property.equals("publish_via_partition_root");
             if (value != wanted) {
                 String fix = property.startsWith("FOR ")
-                        ? "drop the publication and run tailrace db migrate, while nothing is written"
+                        ? "while nothing is written, drop the publication and run tailrace db migrate, which creates it or prints the steps"
                         : "ALTER PUBLICATION " + TableNames.quoted(publication)
                                 + " SET (publish = 'insert', publish_via_partition_root = true)";
                 add(property, String.valueOf(wanted), String.valueOf(value), fix);

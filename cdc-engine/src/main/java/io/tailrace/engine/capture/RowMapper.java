@@ -72,7 +72,7 @@ final class RowMapper {
         int index = columns.index(column);
         if (index < 0) {
             throw new IllegalStateException("the table of " + kind.text() + "s has no column " + column
-                    + ", or the publication leaves it out. Run: tailrace db migrate");
+                    + ", or the publication leaves it out. For the fix, run: tailrace db check");
         }
         return index;
     }

@@ -200,7 +200,7 @@ public record Preflight(
             problems.add(refusal(
                     ("The tables in schema %s belong to namespace '%s' with slot %s; this engine is namespace '%s' with slot"
                                     + " %s. Two engines of different namespaces or slots on the same tables publish every row twice."
-                                    + " Give this application a schema of its own, or stop and retire the other one")
+                                    + " Set namespace and source.name as the owner has them, or give this application a schema of its own (source.tables.schema)")
                             .formatted(
                                     TableNames.quoted(tables.schema()),
                                     found.namespace(),
@@ -208,8 +208,13 @@ public record Preflight(
                                     namespace,
                                     slotName)));
         } else if (!found.publication().equals(publicationName)) {
-            problems.add(refusal("The tables in schema %s are published by %s, this engine reads %s. %s"
-                    .formatted(TableNames.quoted(tables.schema()), found.publication(), publicationName, MIGRATE)));
+            problems.add(refusal(
+                    "The tables in schema %s are published by %s, this engine reads %s. That name cannot be configured: correct it in %s, then run tailrace engine check"
+                            .formatted(
+                                    TableNames.quoted(tables.schema()),
+                                    found.publication(),
+                                    publicationName,
+                                    tables.qualified(TableNames.SOURCE))));
         }
     }
 

@@ -31,8 +31,8 @@ record PublicationRules(String publication, TableNames tables, Map<String, Set<S
     /** What passes rows over; all else can wait for the next start. */
     Optional<Problem> gap(Optional<Publication> found) {
         if (found.isEmpty()) {
-            return Optional.of(
-                    Preflight.gap("Publication %s was dropped: rows committed since then are captured by nobody. %s"
+            return Optional.of(Preflight.gap(
+                    "Publication %s was dropped: rows committed since then are captured by nobody. Create it again with the statement that tailrace engine check prints. %s"
                             .formatted(publication, WayOut.AFTERWARDS.strip())));
         }
         List<Problem> problems = new ArrayList<>();

@@ -168,10 +168,13 @@ public final class SlotWatch implements AutoCloseable {
                 case "unreserved" ->
                     LOG.error(
                             "The server will throw away log that slot {} has not read, at its next checkpoint: retainedBytes={}."
-                                    + " Raise max_slot_wal_keep_size now, or bring the engine on",
+                                    + " Raise max_slot_wal_keep_size now, or remove what delays the engine: see /health/ready",
                             slot,
                             seen.retainedBytes());
-                case "lost" -> LOG.error("Slot {} is lost: the server has thrown away log that was not read", slot);
+                case "lost" ->
+                    LOG.error(
+                            "Slot {} is lost: the server has thrown away log that was not read. Run tailrace engine check for the steps to recover",
+                            slot);
                 default -> LOG.info("Slot {} is {}: retainedBytes={}", slot, status, seen.retainedBytes());
             }
         }

@@ -35,7 +35,7 @@ public final class StreamedSlot {
                 }
                 if (Lsn.compare(Lsn.parse(confirmed), from.commitLsn()) > 0) {
                     throw new IllegalStateException(
-                            "slot %s was moved or made again a moment ago: it begins at %s, behind the position %s"
+                            "slot %s was moved or made again a moment ago: it begins at %s, after the position %s"
                                     .formatted(from.slot(), confirmed, Lsn.text(from.commitLsn())));
                 }
             }

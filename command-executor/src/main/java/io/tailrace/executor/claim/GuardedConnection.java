@@ -142,7 +142,9 @@ public final class GuardedConnection {
                 case "LISTEN" -> throw outlasting(verb, "listen on a connection of your own");
                 default ->
                     throw verb.contains("ADVISORY")
-                            ? outlasting(verb.toLowerCase(Locale.ROOT) + "(…)", "use that with xact in its name")
+                            ? outlasting(
+                                    verb.toLowerCase(Locale.ROOT) + "(…)",
+                                    "use the function with xact in its name, such as pg_advisory_xact_lock")
                             : refused(verb);
             }
         }

@@ -159,7 +159,7 @@ public final class Holds implements Gate, AutoCloseable {
             later(connection -> {
                 if (table.hold(connection, name, HoldKind.BROKEN, because, until)) {
                     LOG.warn(
-                            "{} of a name wait until one of them goes well: name={} because={}, {} times in a row",
+                            "{} of this name are held until a probe succeeds, a dependency is unavailable: name={} because={}, {} times in a row",
                             noun,
                             OneLine.of(name),
                             OneLine.whole(because),

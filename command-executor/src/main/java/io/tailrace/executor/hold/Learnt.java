@@ -68,7 +68,7 @@ final class Learnt {
             return false;
         }
         LOG.warn(
-                "What was learnt of a name cannot be written down and is given up; it is learnt again from its next rows",
+                "A change to a held name cannot be stored in the pause table; it is detected again from the name's next rows",
                 refused);
         return true;
     }

@@ -123,7 +123,7 @@ final class Partitions {
         awaited.remove(partition);
         if (note.owned()) {
             LOG.warn(
-                    "The last owner of {} left without a word, the first rows after {} run one at a time",
+                    "The last owner of {} did not stop cleanly, the first rows after offset {} run one at a time",
                     partition,
                     note.offset());
             queues.suspect(assignment);
@@ -200,7 +200,7 @@ final class Partitions {
 
     private static void warn(Map<TopicPartition, OffsetAndMetadata> last, KafkaException notCommitted) {
         LOG.warn(
-                "Offsets not committed, the next owner looks at rows again and suspects the first ones: {}",
+                "Offsets not committed, the next owner reads rows again and runs the first ones one at a time: {}",
                 last.keySet(),
                 notCommitted);
     }
@@ -244,7 +244,7 @@ final class Partitions {
     private void shortNotes() {
         if (noteChars == CommitNote.MOST_CHARS) {
             LOG.warn(
-                    "The broker refuses the notes beside offsets, shorter ones are tried and more rows looked at again after a restart: raise"
+                    "The broker refuses the size of the offset metadata; less is stored, so more rows are read again after a restart: raise"
                             + " offset.metadata.max.bytes or message.max.bytes of the broker");
         }
         noteChars /= SHORTER;

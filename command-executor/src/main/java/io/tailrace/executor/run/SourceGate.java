@@ -209,7 +209,7 @@ public final class SourceGate implements AutoCloseable {
             LOG.info("Database is there, commands run: source={}", source);
             queues.release();
         } else {
-            LOG.warn("No command runs until it is mended, nothing is used: source={} {}", source, detail);
+            LOG.warn("No command runs until the database is usable; no attempt is used: source={} {}", source, detail);
             queues.hold();
         }
         return true;

@@ -109,7 +109,10 @@ final class Suspicion {
                 takeBack(connection, task);
             }
         } catch (SQLException tooLate) {
-            LOG.warn("Rows are left with a failure on them that they never had: {}", accused.size(), tooLate);
+            LOG.warn(
+                    "A provisional 'worker died' failure could not be removed; these rows may have lost an attempt: rows={}",
+                    accused.size(),
+                    tooLate);
         }
     }
 

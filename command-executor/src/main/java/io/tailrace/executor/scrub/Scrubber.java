@@ -125,7 +125,7 @@ public final class Scrubber implements AutoCloseable {
             } catch (StartRefused | InvalidOffsetException gone) {
                 isBehind(clock.millis());
                 LOG.error(
-                        "Secrets stay in rows that are done, until an executor is started that can go on: source={} {}",
+                        "Secrets stay in rows that are done, until you correct this and restart the executor: source={} {}",
                         config.source().name(),
                         gone.getMessage());
                 return;
@@ -158,7 +158,7 @@ public final class Scrubber implements AutoCloseable {
                     .ensure(config.topicNames().doneNotes());
             if (!incomplete.isEmpty()) {
                 LOG.warn(
-                        "Rows that were done before the first records that are left keep their secrets, nobody had read that they were done:"
+                        "Some finished rows may keep their secrets: Kafka deleted the records of their completion before they were read:"
                                 + " source={} partitions={}",
                         config.source().name(),
                         incomplete);

@@ -145,7 +145,7 @@ final class Reconciler {
             LOG.info("Overdue rows are no lag any more: source={} of={}", source, x);
         } else if (isNews) {
             LOG.warn(
-                    "Rows are overdue, and that is lag: nothing is sent again until it has gone. source={} of={} {}",
+                    "Rows are overdue because a part lags; nothing is sent again until it has caught up: source={} of={} {}",
                     source,
                     x,
                     lag);

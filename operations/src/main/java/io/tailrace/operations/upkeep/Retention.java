@@ -70,7 +70,7 @@ final class Retention {
             // Those whose letter is not there: it was lost with its topic, or a crash came before the row was given up.
             long rows = new DeadRows(tables).giveUpOlderThan(connection, times.dead(), waiting);
             if (rows > 0) {
-                LOG.warn("Dead commands were given up at the end of their time: source={} rows={}", source(), rows);
+                LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
             }
         }
         if (!times.done().isZero()) {
@@ -111,7 +111,7 @@ final class Retention {
         metrics.expired(x, gone);
         if (gone > 0) {
             LOG.warn(
-                    "Dead letters were cleared at the end of their time: source={} of={} letters={}",
+                    "Dead letters older than retention.dead were deleted: source={} of={} letters={}",
                     source(),
                     x,
                     gone);

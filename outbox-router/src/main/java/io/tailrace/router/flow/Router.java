@@ -163,7 +163,7 @@ public final class Router {
             int torn = around.lanes().mend(now);
             if (torn > 0) {
                 LOG.warn(
-                        "A crash has torn lanes; they are whole again, and some of their rows may go twice: lanes={}",
+                        "Lanes were inconsistent after a crash and are repaired; some of their rows may be delivered twice: lanes={}",
                         torn);
             }
         }

@@ -50,7 +50,7 @@ public final class IntakeGate {
         if (!wasOpen) {
             return;
         }
-        LOG.warn("Intake stopped, no attempt is used meanwhile, it goes on by itself: {}", why);
+        LOG.warn("Intake stopped, no attempt is used meanwhile, it resumes once this is resolved: {}", why);
         metrics.intakeStopped(true);
         if (streams != null) {
             streams.pause();

@@ -101,7 +101,7 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         if (deaths == 1) {
             LOG.error("Router thread ended; nothing it did was committed, another begins where it began", error);
         } else if (isOver) {
-            LOG.warn("Router thread ended again, the {}th time in a row: {}", deaths, describe(error));
+            LOG.warn("Router thread ended again, {} times in a row: {}", deaths, describe(error));
         }
         isOver = false;
     }
