@@ -7,9 +7,5 @@ import picocli.CommandLine.Command;
         name = "prove",
         description = "For sceptics: break things on purpose, again and again, and count every row afterwards.",
         mixinStandardHelpOptions = true,
-        footer = {
-            "",
-            "In a checkout, the launcher also has `prove houses`: other versions, least rights, poolers and TLS."
-        },
-        subcommands = {ProveEngineVerb.class, ProveRouterVerb.class, ProveCommandsVerb.class})
+        subcommands = {ProveEngineVerb.class, ProveRouterVerb.class, ProveCommandsVerb.class, ProveHousesVerb.class})
 final class ProveVerb extends Group {}
