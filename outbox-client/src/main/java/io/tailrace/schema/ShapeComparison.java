@@ -90,7 +90,8 @@ final class ShapeComparison {
             fix = alter(aspect) + "ADD COLUMN " + column + " " + wanted + notNull
                     + (preset.equals("none") ? "" : " DEFAULT " + preset);
         } else {
-            fix = alter(aspect) + "ALTER COLUMN " + column + " TYPE " + wanted + " USING " + column + "::" + wanted;
+            fix = alter(aspect) + "ALTER COLUMN " + column + " TYPE " + wanted + " USING " + column + "::" + wanted
+                    + " /* if it is published, see \"Changes to the tables\" in docs/operations.md */";
         }
         add(aspect, "column " + aspect.name(), wanted, orAbsent(there), fix);
     }
