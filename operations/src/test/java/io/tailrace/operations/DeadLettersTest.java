@@ -28,6 +28,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -224,6 +225,7 @@ class DeadLettersTest {
     }
 
     @Test
+    @Tag("ci")
     void aSecondOperatorEndsTheFirstWhoSaysSoAndNothingIsDoubled() {
         parked.parkEvents(1000, 10);
         CompletableFuture<Report> first =

@@ -68,6 +68,7 @@ class CommandsUnderPressureTest {
     }
 
     @Test
+    @Tag("ci")
     void tenThousandAreDueInOneInstantAndConnectionsAreCut() throws Exception {
         int keys = 200;
         int each = 50;

@@ -22,6 +22,7 @@ import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Kafka has lost everything, and the gap is accepted: what the table of the commands knows is brought back from there. */
@@ -49,6 +50,7 @@ class LostKafkaTest {
     }
 
     @Test
+    @Tag("ci")
     void commandsThatOnlyTheirTableKnowsRunOnceAndInOrder() throws Exception {
         UUID done = app.command("done", "{\"n\":1}");
         UUID waits = app.command("hot", "{\"n\":1,\"unless\":\"mended\"}");
