@@ -193,7 +193,7 @@ class SecretsTest {
         }
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .anyMatch(line -> line.contains("cleared"));
+                .anyMatch(line -> line.contains("were deleted"));
         lines.list.forEach(line -> consoles.add(line.getFormattedMessage() + line.getThrowableProxy()));
         Child next = pipeline.startChild(Stage.EXECUTOR);
         parts.put(Stage.EXECUTOR, next);
