@@ -2,8 +2,8 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.operations.Commands;
-import io.tailrace.operations.Commands.Answer;
+import io.tailrace.operations.command.Commands;
+import io.tailrace.operations.command.Commands.Answer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

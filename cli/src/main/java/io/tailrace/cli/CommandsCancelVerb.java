@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
-import io.tailrace.operations.Commands;
-import io.tailrace.operations.Commands.Answer;
+import io.tailrace.operations.command.Commands;
+import io.tailrace.operations.command.Commands.Answer;
 import java.util.UUID;
 import picocli.CommandLine.Command;
 

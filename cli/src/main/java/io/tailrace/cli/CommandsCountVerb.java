@@ -1,8 +1,8 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.CommandCounts;
-import io.tailrace.operations.Commands;
+import io.tailrace.operations.command.CommandCounts;
+import io.tailrace.operations.command.Commands;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.Command.Status;
-import io.tailrace.operations.Commands;
-import io.tailrace.operations.Commands.Filter;
+import io.tailrace.operations.command.Command.Status;
+import io.tailrace.operations.command.Commands;
+import io.tailrace.operations.command.Commands.Filter;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,7 @@ final class CommandsListVerb implements Callable<Integer> {
         return line.length() <= MOST_OF_ERROR ? line : line.substring(0, MOST_OF_ERROR - 1) + "…";
     }
 
-    static Row row(io.tailrace.operations.Command command) {
+    static Row row(io.tailrace.operations.command.Command command) {
         return new Row()
                 .with("id", command.id().toString())
                 .with("name", command.name())

@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.CommandPurge;
+import io.tailrace.operations.upkeep.CommandPurge;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;

@@ -2,7 +2,7 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.Commands;
+import io.tailrace.operations.command.Commands;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -3,7 +3,7 @@ package io.tailrace.cli;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.operations.Selection;
+import io.tailrace.operations.deadletter.Selection;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;

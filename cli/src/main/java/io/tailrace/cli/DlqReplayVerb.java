@@ -2,9 +2,9 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.DeadLetters;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Selection;
+import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Selection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.DeadLetters;
+import io.tailrace.operations.deadletter.DeadLetters;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -2,9 +2,9 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Selection;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Selection;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

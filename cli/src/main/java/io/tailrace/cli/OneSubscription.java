@@ -2,7 +2,7 @@ package io.tailrace.cli;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.Pauses;
+import io.tailrace.operations.command.Pauses;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;

@@ -8,7 +8,7 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.operations.DeadLetterGuard;
+import io.tailrace.operations.deadletter.DeadLetterGuard;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;

@@ -1,9 +1,9 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Replay.Ending;
-import io.tailrace.operations.Replay.Outcome;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Replay.Ending;
+import io.tailrace.operations.deadletter.Replay.Outcome;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

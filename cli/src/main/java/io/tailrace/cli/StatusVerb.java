@@ -4,7 +4,7 @@ import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
-import io.tailrace.operations.Status;
+import io.tailrace.operations.status.Status;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.RemovedSubscription;
-import io.tailrace.operations.Replay;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.subscription.RemovedSubscription;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -2,7 +2,7 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.Pauses;
+import io.tailrace.operations.command.Pauses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -1,9 +1,9 @@
 package io.tailrace.cli;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.Rerun;
-import io.tailrace.operations.Rerun.Outcome;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.subscription.Rerun;
+import io.tailrace.operations.subscription.Rerun.Outcome;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
 import io.tailrace.cli.Output.Row;
-import io.tailrace.operations.Pauses;
+import io.tailrace.operations.command.Pauses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -7,21 +7,21 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /** Connections for an operator's few statements: short-lived, autocommitting, with an end to everything. */
-final class Database {
+public final class Database {
 
     private final SourceConfig source;
 
-    Database(SourceConfig source) {
+    public Database(SourceConfig source) {
         this.source = source;
     }
 
     /** Work with a connection. */
-    interface Work<T> {
+    public interface Work<T> {
         T with(Connection connection) throws SQLException;
     }
 
     /** @throws OperationFailed naming the database */
-    <T> T call(String what, Work<T> work) {
+    public <T> T call(String what, Work<T> work) {
         try (Connection connection = Sessions.of(source, Purpose.OPERATOR).open()) {
             T result = work.with(connection);
             if (!connection.getAutoCommit()) {

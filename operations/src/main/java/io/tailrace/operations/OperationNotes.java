@@ -19,14 +19,14 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 
 /** Notes of what is done elsewhere, to the operations topic; a note that is written is there before what it tells of. Single use. */
-final class OperationNotes implements AutoCloseable {
+public final class OperationNotes implements AutoCloseable {
 
     private static final int MAX_BLOCK_MS = 30_000;
 
     private final TailraceConfig config;
     private @Nullable KafkaProducer<byte[], byte[]> producer;
 
-    OperationNotes(TailraceConfig config) {
+    public OperationNotes(TailraceConfig config) {
         this.config = config;
     }
 
@@ -35,7 +35,7 @@ final class OperationNotes implements AutoCloseable {
      *
      * @throws KafkaException when one cannot be written
      */
-    void write(List<ProducerRecord<byte[], byte[]>> notes) {
+    public void write(List<ProducerRecord<byte[], byte[]>> notes) {
         if (notes.isEmpty()) {
             return;
         }

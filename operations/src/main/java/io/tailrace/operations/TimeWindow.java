@@ -19,7 +19,7 @@ public record TimeWindow(Instant since, Instant until) {
         }
     }
 
-    boolean contains(Instant instant) {
+    public boolean contains(Instant instant) {
         return !instant.isBefore(since) && instant.isBefore(until);
     }
 }

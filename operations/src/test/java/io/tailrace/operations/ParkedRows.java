@@ -25,13 +25,13 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /** Topics of a namespace with dead letters in them, as a router would have written them. */
-final class ParkedRows {
+public final class ParkedRows {
 
     private static final int PARTITIONS = 4;
 
     private final TailraceConfig config;
 
-    ParkedRows(TailraceConfig config) {
+    public ParkedRows(TailraceConfig config) {
         this.config = config;
         try (Admin admin = Admin.create(ClientSettings.admin(config.kafka()))) {
             new TopicKeeper(admin, config.kafka().bootstrapServers(), true)
@@ -39,11 +39,12 @@ final class ParkedRows {
         }
     }
 
-    static TailraceConfig config(String namespace, String bootstrapServers, String host, int port, String database) {
+    public static TailraceConfig config(
+            String namespace, String bootstrapServers, String host, int port, String database) {
         return config(namespace, bootstrapServers, host, port, database, PARTITIONS);
     }
 
-    static TailraceConfig config(
+    public static TailraceConfig config(
             String namespace, String bootstrapServers, String host, int port, String database, int partitions) {
         Map<String, Object> tree = Map.of(
                 "namespace", namespace,
@@ -82,7 +83,7 @@ final class ParkedRows {
     }
 
     /** Rows {@code 0 … count-1}, ids {@code row-<n>}, spread over keys {@code key-<n % keys>}, one after the other in the raw topic. */
-    void parkEvents(int count, int keys) {
+    public void parkEvents(int count, int keys) {
         // Backwards: the order of the dead letters is not the order of the rows.
         write(IntStream.iterate(count - 1, n -> n >= 0, n -> n - 1)
                 .mapToObj(n -> record(Topics.EVENTS, "row-" + n, "key-" + n % keys, n, "inline", "{\"n\":" + n + "}"))
@@ -90,16 +91,16 @@ final class ParkedRows {
     }
 
     /** An event, id {@code row-<offset>}. */
-    void parkRow(int offset, String key) {
+    public void parkRow(int offset, String key) {
         write(List.of(record(Topics.EVENTS, "row-" + offset, key, offset, "inline", "{}")));
     }
 
-    void park(String x, String rowId, @Nullable String key, String payload, String value) {
+    public void park(String x, String rowId, @Nullable String key, String payload, String value) {
         write(List.of(record(x, rowId, key, 0, payload, value)));
     }
 
     /** A letter of the key {@code k}, or with a null value the router's tombstone for it. */
-    void parkAt(String x, String rowId, String source, int offset, @Nullable String value) {
+    public void parkAt(String x, String rowId, String source, int offset, @Nullable String value) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", offset, "inline", String.valueOf(value));
         Headers headers = KafkaHeaders.from(letter.headers()).with(HeaderName.CE_SOURCE, source);
         write(List.of(new ProducerRecord<>(
@@ -107,7 +108,7 @@ final class ParkedRows {
     }
 
     /** A letter that was written, and whose row failed last, so long ago. */
-    void parkLongAgo(String x, String rowId, @Nullable String key, Duration age) {
+    public void parkLongAgo(String x, String rowId, @Nullable String key, Duration age) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, key, 0, "inline", "{}");
         long then = System.currentTimeMillis() - age.toMillis();
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
@@ -118,7 +119,7 @@ final class ParkedRows {
     }
 
     /** The letter of a row with secrets: neither payload nor the value of the header {@code token}, but where it was read. */
-    void parkReference(String rowId, String payload, int partition, long offset) {
+    public void parkReference(String rowId, String payload, int partition, long offset) {
         ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", (int) offset, payload, "");
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
                 .put(HeaderName.ORIGIN_TOPIC, config.topicNames().rawEvents())
@@ -131,7 +132,7 @@ final class ParkedRows {
     }
 
     /** The record of a row as it was captured, in partition 0. */
-    void capture(String rowId, String payload, String token) {
+    public void capture(String rowId, String payload, String token) {
         ProducerRecord<byte[], byte[]> row = record(Topics.EVENTS, rowId, "k", 0, "inline", payload);
         Headers headers = KafkaHeaders.from(row.headers()).toBuilder()
                 .add("token", Bytes.utf8(token))
@@ -141,7 +142,7 @@ final class ParkedRows {
     }
 
     /** A row that was too large for the engine to send; when not even its headers fitted, the letter has fewer of them. */
-    void parkTooLarge(String rowId, boolean isBare) {
+    public void parkTooLarge(String rowId, boolean isBare) {
         ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", 0, "omitted", "");
         Headers.Builder headers = KafkaHeaders.from(letter.headers()).toBuilder()
                 .put(HeaderName.REASON, "too-large")
@@ -154,7 +155,7 @@ final class ParkedRows {
     }
 
     /** A row that the engine could not read; of a command an executor has written the stage. */
-    void parkMalformed(String x, String rowId, String stage) {
+    public void parkMalformed(String x, String rowId, String stage) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", 0, "inline", "{}");
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
                 .put(HeaderName.REASON, "malformed")
@@ -164,7 +165,7 @@ final class ParkedRows {
                 new ProducerRecord<>(letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.to(headers))));
     }
 
-    void write(List<ProducerRecord<byte[], byte[]>> records) {
+    public void write(List<ProducerRecord<byte[], byte[]>> records) {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         // A partition that was made a moment ago may refuse the first batch and take the second; the first is then out
         // of order for ever.

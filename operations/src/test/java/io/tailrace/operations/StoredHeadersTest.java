@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.operations.sweep.StoredHeaders;
 import org.junit.jupiter.api.Test;
 
 class StoredHeadersTest {

@@ -23,17 +23,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** The tables of a test, and its slot: the test is the engine. */
-final class Tables {
+public final class Tables {
 
-    final TailraceConfig config;
+    public final TailraceConfig config;
     private final Stack stack;
 
-    Tables(Stack stack, TailraceConfig config) {
+    public Tables(Stack stack, TailraceConfig config) {
         this.stack = stack;
         this.config = config;
     }
 
-    static Tables on(Stack stack) throws SQLException {
+    public static Tables on(Stack stack) throws SQLException {
         TailraceConfig config = ParkedRows.config(
                 stack.namespace(),
                 stack.bootstrapServers(),
@@ -51,7 +51,7 @@ final class Tables {
     }
 
     /** Deletes what partition 0 of a topic holds, as retention does where nothing is new. */
-    void expire(String topic) throws ExecutionException, InterruptedException {
+    public void expire(String topic) throws ExecutionException, InterruptedException {
         try (Admin admin = stack.admin()) {
             admin.deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(-1)))
                     .all()
@@ -59,18 +59,18 @@ final class Tables {
         }
     }
 
-    static String id(int n) {
+    public static String id(int n) {
         return new UUID(0x0190b7a000007000L, 0x8000000000000000L + n).toString();
     }
 
-    void event(int n, String age) throws SQLException {
+    public void event(int n, String age) throws SQLException {
         stack.execute("INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('" + id(n)
                 + "', 'a.thing', now() - interval '" + age + "')");
         stack.execute("UPDATE tailrace.outbox SET inserted_at = occurred_at WHERE id = '" + id(n) + "'");
     }
 
     /** @param doneAge null when it is not */
-    void command(int n, String status, @Nullable String doneAge, String runAt) throws SQLException {
+    public void command(int n, String status, @Nullable String doneAge, String runAt) throws SQLException {
         String completed = doneAge == null ? "NULL" : "now() - interval '" + doneAge + "'";
         stack.execute(
                 "INSERT INTO tailrace.internal_command (id, command_name, status, completed_at, run_at, created_at) VALUES ('"
@@ -79,17 +79,17 @@ final class Tables {
     }
 
     /** It was stamped, and stands in its key. */
-    void standing(int n, String key, int place) throws SQLException {
+    public void standing(int n, String key, int place) throws SQLException {
         set(n, "ordering_key = '" + key + "', place = " + place + ", turn = greatest(turn, 1)");
     }
 
-    void delivery(int n, String doneAge) throws SQLException {
+    public void delivery(int n, String doneAge) throws SQLException {
         stack.execute("INSERT INTO tailrace.delivery (subscription, event_id, status, completed_at) VALUES ('s', '"
                 + id(n) + "', 'COMPLETED', now() - interval '" + doneAge + "')");
     }
 
     /** One that waits at its place, and was stamped first an hour ago. Its event was captured in partition 0. */
-    void waitingDelivery(String subscription, int n, String key, int place, String notBefore, int rawOffset)
+    public void waitingDelivery(String subscription, int n, String key, int place, String notBefore, int rawOffset)
             throws SQLException {
         stack.execute(
                 "INSERT INTO tailrace.delivery (subscription, event_id, event_name, source, ordering_key, raw_partition, raw_offset, turn,"
@@ -101,7 +101,7 @@ final class Tables {
     }
 
     /** One that died so long ago. */
-    void deadDelivery(String subscription, int n, String age) throws SQLException {
+    public void deadDelivery(String subscription, int n, String age) throws SQLException {
         stack.execute(
                 "INSERT INTO tailrace.delivery (subscription, event_id, source, status, turn, failed_at, announced_at) VALUES ('"
                         + subscription + "', '" + id(n) + "', '" + config.ceSource()
@@ -109,23 +109,23 @@ final class Tables {
                         + age + "', now())");
     }
 
-    void setDelivery(int n, String set) throws SQLException {
+    public void setDelivery(int n, String set) throws SQLException {
         stack.execute("UPDATE tailrace.delivery SET " + set + " WHERE event_id = '" + id(n) + "'");
     }
 
-    void set(int n, String set) throws SQLException {
+    public void set(int n, String set) throws SQLException {
         stack.execute("UPDATE tailrace.internal_command SET " + set + " WHERE id = '" + id(n) + "'");
     }
 
     /** The engine has read all there is. */
-    void readAll() throws SQLException {
+    public void readAll() throws SQLException {
         stack.execute(
                 "SELECT pg_logical_emit_message(true, 'tailrace.heartbeat', '')",
                 "SELECT pg_replication_slot_advance('" + config.slot() + "', pg_current_wal_insert_lsn())");
     }
 
     /** An engine that reads all there is, again and again, until it is closed. */
-    Reading reading() {
+    public Reading reading() {
         CountDownLatch closed = new CountDownLatch(1);
         Thread engine = new Thread(() -> {
             try {
@@ -144,13 +144,13 @@ final class Tables {
     }
 
     /** To be closed. */
-    interface Reading extends AutoCloseable {
+    public interface Reading extends AutoCloseable {
         @Override
         void close() throws InterruptedException;
     }
 
     /** Ids of all tables, the last two digits. */
-    Set<Integer> rows() throws SQLException {
+    public Set<Integer> rows() throws SQLException {
         Set<Integer> rows = new TreeSet<>();
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
@@ -164,11 +164,11 @@ final class Tables {
         return rows;
     }
 
-    String ofDelivery(int n, String column) throws SQLException {
+    public String ofDelivery(int n, String column) throws SQLException {
         return text("SELECT " + column + " FROM tailrace.delivery WHERE event_id = '" + id(n) + "'");
     }
 
-    String text(String query) throws SQLException {
+    public String text(String query) throws SQLException {
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
                 ResultSet found = statement.executeQuery(query)) {
@@ -177,7 +177,7 @@ final class Tables {
         }
     }
 
-    String column(int n, String column) throws SQLException {
+    public String column(int n, String column) throws SQLException {
         return text("SELECT " + column + " FROM tailrace.internal_command WHERE id = '" + id(n) + "'");
     }
 }

@@ -69,7 +69,7 @@ import org.slf4j.LoggerFactory;
  * The router: raw topics in; destinations, due commands, waiting rows and dead letters out; one Kafka Streams topology. Any number of
  * instances share the partitions of a namespace. Thread-safe.
  *
- * <p>If rows may share an id, wrap an embedded router in {@code io.tailrace.operations.DeadLetterGuard}, as {@code tailrace run} does.
+ * <p>If rows may share an id, wrap an embedded router in {@code io.tailrace.operations.deadletter.DeadLetterGuard}, as {@code tailrace run} does.
  */
 public final class OutboxRouter implements Part {
 

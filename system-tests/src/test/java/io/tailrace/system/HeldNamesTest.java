@@ -3,7 +3,7 @@ package io.tailrace.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.operations.Pauses;
+import io.tailrace.operations.command.Pauses;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;

@@ -3,8 +3,8 @@ package io.tailrace.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Selection;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Selection;
 import io.tailrace.system.Witness.Sighting;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.DeadLetter;
-import io.tailrace.operations.Halt;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Replay.Outcome;
-import io.tailrace.operations.Selection;
-import io.tailrace.operations.Status;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.Halt;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.operations.deadletter.Selection;
+import io.tailrace.operations.status.Status;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -9,7 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.testkit.ChildJvm;

@@ -5,11 +5,11 @@ import io.tailrace.cli.demo.Summary.Counted;
 import io.tailrace.cli.demo.Witness.Sighting;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.DeadLetter;
-import io.tailrace.operations.DeadLetters;
-import io.tailrace.operations.Replay;
-import io.tailrace.operations.Replay.Outcome;
-import io.tailrace.operations.Selection;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.operations.deadletter.Selection;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -235,7 +235,7 @@ public final class Demo {
                                 events.missing().stream().limit(MOST_TOLD).toList()));
             }
             lines.addAll(database.unfinished(MOST_TOLD));
-            var status = new io.tailrace.operations.Status(stack.config(), clock).look();
+            var status = new io.tailrace.operations.status.Status(stack.config(), clock).look();
             status.sources().forEach(source -> lines.add("slot: " + source.slot()));
             status.lags().forEach(lag -> lines.add(lag.toString()));
             lines.add("dead letters: " + status.deadLetters());

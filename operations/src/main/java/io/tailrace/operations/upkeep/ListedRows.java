@@ -7,7 +7,6 @@ import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.operations.sweep.InHand;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -7,15 +7,9 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.Secrets;
-import io.tailrace.operations.Redeliveries;
-import io.tailrace.operations.sweep.InHand;
-import io.tailrace.operations.sweep.KeptEvents;
-import io.tailrace.operations.sweep.KeptEvents.Kept;
-import io.tailrace.operations.sweep.Overdue;
-import io.tailrace.operations.sweep.OverdueDeliveries;
-import io.tailrace.operations.sweep.OverdueDeliveries.Row;
-import io.tailrace.operations.sweep.Seen;
-import io.tailrace.operations.sweep.Waiting;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.Redeliveries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -56,21 +50,21 @@ final class LostDeliveries implements Overdue {
                         new RecordsByOffset(config.kafka(), config.topicNames().rawEvents());
                 Redeliveries out = new Redeliveries(config, subscription)) {
             rows.each(connection, overdue, but, waiting, some -> {
-                for (Row row : some) {
+                for (InboxRow row : some) {
                     out.add(row, find(connection, row, raw));
                 }
                 out.flush();
-                long dead = some.stream().filter(Row::isDead).count();
+                long dead = some.stream().filter(InboxRow::isDead).count();
                 sent[0] = sent[0].plus(new Seen(some.size() - dead, dead, 0));
             });
         }
         return sent[0];
     }
 
-    private Optional<Kept> find(Connection connection, Row row, RecordsByOffset raw) throws SQLException {
-        Optional<Kept> captured = raw.at(row.rawPartition(), row.rawOffset())
+    private Optional<StoredEvent> find(Connection connection, InboxRow row, RecordsByOffset raw) throws SQLException {
+        Optional<StoredEvent> captured = raw.at(row.rawPartition(), row.rawOffset())
                 .filter(record -> isOf(row, record))
-                .map(record -> new Kept(
+                .map(record -> new StoredEvent(
                         KafkaHeaders.from(record.headers()).withoutDelivery(),
                         record.value() == null ? null : Bytes.of(record.value())));
         return captured.isPresent()
@@ -79,13 +73,13 @@ final class LostDeliveries implements Overdue {
     }
 
     /** A handler must not be given an event that is not what was committed. */
-    private boolean isWhole(Kept event) {
+    private boolean isWhole(StoredEvent event) {
         return secrets.ofEvent(event.headers().text(HeaderName.CE_TYPE).orElse(""))
                 .isEmpty();
     }
 
     /** A topic that was made anew has something else there. */
-    private static boolean isOf(Row row, ConsumerRecord<byte[], byte[]> record) {
+    private static boolean isOf(InboxRow row, ConsumerRecord<byte[], byte[]> record) {
         Headers headers = KafkaHeaders.from(record.headers());
         boolean isOmitted =
                 headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();

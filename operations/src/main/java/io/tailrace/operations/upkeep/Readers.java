@@ -6,7 +6,6 @@ import io.tailrace.broker.Clients;
 import io.tailrace.broker.CommitNote;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.sweep.InHand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

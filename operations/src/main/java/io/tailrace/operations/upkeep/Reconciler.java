@@ -2,12 +2,6 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.sweep.EngineRead;
-import io.tailrace.operations.sweep.InHand;
-import io.tailrace.operations.sweep.Overdue;
-import io.tailrace.operations.sweep.OverdueRows;
-import io.tailrace.operations.sweep.Seen;
-import io.tailrace.operations.sweep.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -10,7 +10,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailed;
-import io.tailrace.operations.sweep.Waiting;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
 import java.sql.Connection;
 import java.sql.SQLException;

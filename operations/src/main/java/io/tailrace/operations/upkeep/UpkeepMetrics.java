@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.operations.sweep.Seen;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,7 @@
 /**
- * What nobody asks for and somebody has to do: rows that the pipeline seems to have lost are sent again, and what is done or has been dead
- * for long is cleared away. One instance for each source, whichever holds the lock.
+ * Sends overdue rows again and deletes expired rows. For each source, the instance that holds a lock does this.
+ *
+ * <p>These rare queries have no index. Each statement reads a range of pages and changes at most a thousand rows.
  */
 @NullMarked
 package io.tailrace.operations.upkeep;

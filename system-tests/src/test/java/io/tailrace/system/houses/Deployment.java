@@ -12,7 +12,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.operations.DeadLetterGuard;
+import io.tailrace.operations.deadletter.DeadLetterGuard;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;

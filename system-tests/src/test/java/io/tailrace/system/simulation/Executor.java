@@ -12,7 +12,7 @@ import io.tailrace.executor.claim.Until;
 import io.tailrace.executor.intake.DueRecord;
 import io.tailrace.executor.settle.Answer;
 import io.tailrace.executor.settle.Answers;
-import io.tailrace.operations.sweep.InHand;
+import io.tailrace.operations.upkeep.InHand;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
 import io.tailrace.system.simulation.Step.Execute.End;
 import java.sql.Connection;

@@ -6,7 +6,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
-import io.tailrace.operations.sweep.OverdueRows;
+import io.tailrace.operations.upkeep.OverdueRows;
 import io.tailrace.router.topology.SimulatedBroker;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.Died;

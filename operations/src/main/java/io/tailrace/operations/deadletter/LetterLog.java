@@ -1,0 +1,119 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.CompactedTopic.Live;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/**
+ * Derives the live dead letters from the records of their topic.
+ *
+ * <ul>
+ *   <li>A letter replaces only the letter with the same {@linkplain LetterIds letter id}.
+ *   <li>A tombstone with {@code ce_source} removes the letter that its headers name.
+ *   <li>Any other tombstone removes the last record of its key.
+ * </ul>
+ *
+ * <p>A live letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so {@link HiddenLetters} copies it.
+ * Used by one thread.
+ *
+ * @param <T> what is kept in memory of a letter
+ */
+public final class LetterLog<T> {
+
+    private record Entry<T>(String recordKey, T kept) {}
+
+    private final String x;
+    private final Function<Live, Optional<T>> keep;
+
+    /** By letter id. */
+    private final Map<String, Entry<T>> letters = new LinkedHashMap<>();
+
+    /** By record key: the letter id of the last record, if that is a letter which is kept. */
+    private final Map<String, String> last = new HashMap<>();
+
+    /** @param keep returns empty for letters that are not needed; these take no memory */
+    LetterLog(String x, Function<Live, Optional<T>> keep) {
+        this.x = x;
+        this.keep = keep;
+    }
+
+    public static <T> LetterLog<T> read(
+            CompactedTopic topic, String x, Duration patience, Function<Live, Optional<T>> keep) {
+        LetterLog<T> log = new LetterLog<>(x, keep);
+        topic.scan(partition -> true, patience, log::add);
+        return log;
+    }
+
+    void add(ConsumerRecord<byte[], byte[]> record) {
+        if (record.key() == null) {
+            return;
+        }
+        String key = Bytes.of(record.key()).utf8();
+        String rowId = LetterIds.rowId(key);
+        Headers headers = KafkaHeaders.from(record.headers());
+        String id = LetterIds.of(x, rowId, headers);
+        String previous = last.remove(key);
+        if (record.value() != null) {
+            Optional<T> kept = keep.apply(Live.of(record));
+            // The router may have written the letter again while it was copied: the copy is then the older one.
+            boolean isLateCopy = id.equals(last.get(rowId));
+            if (!isLateCopy) {
+                letters.remove(id);
+                kept.ifPresent(value -> letters.put(id, new Entry<>(key, value)));
+            }
+            kept.ifPresent(value -> last.put(key, id));
+        } else if (headers.text(HeaderName.CE_SOURCE).isPresent()) {
+            letters.remove(id);
+        } else if (previous != null && isStoredUnder(previous, key)) {
+            letters.remove(previous);
+        }
+    }
+
+    int size() {
+        return letters.size();
+    }
+
+    /** The live letters, each combined with its {@link DeadLetter#key()}. */
+    public <R> List<R> live(BiFunction<T, String, R> withKey) {
+        return letters.entrySet().stream()
+                .map(each -> withKey.apply(
+                        each.getValue().kept(),
+                        isHidden(each) ? each.getKey() : each.getValue().recordKey()))
+                .toList();
+    }
+
+    List<T> hidden() {
+        return letters.entrySet().stream()
+                .filter(this::isHidden)
+                .map(each -> each.getValue().kept())
+                .toList();
+    }
+
+    /** Keys of copies whose letter the router has since removed or written again, under the row id. */
+    List<String> obsoleteCopies() {
+        return last.keySet().stream()
+                .filter(key -> key.equals(last.get(key)) && !isStoredUnder(key, key))
+                .toList();
+    }
+
+    private boolean isHidden(Map.Entry<String, Entry<T>> letter) {
+        return !letter.getKey().equals(last.get(letter.getValue().recordKey()));
+    }
+
+    private boolean isStoredUnder(String id, String key) {
+        Entry<T> entry = letters.get(id);
+        return entry != null && entry.recordKey().equals(key);
+    }
+}

@@ -1,0 +1,7 @@
+/**
+ * Lists, replays, skips, discards and expires dead letters. {@code DeadLetters} is the entry point.
+ */
+@NullMarked
+package io.tailrace.operations.deadletter;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,254 @@
+package io.tailrace.operations.subscription;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.Place;
+import io.tailrace.operations.Database;
+import io.tailrace.operations.OperationFailed;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.TimeWindow;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets one subscription handle past events of one source again. It reads the raw topic, makes the events' completed inbox rows pending,
+ * and then sends the events to the subscription's redelivery topic. After a crash between the last two steps, a repeat or upkeep sends them.
+ * Thread-safe.
+ */
+public final class Rerun {
+
+    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    /** Records are found by the engine's clock, and selected by the database's. */
+    private static final Duration CLOCK_SKEW = Duration.ofHours(1);
+
+    /** What a rerun does with an event. */
+    public enum Outcome {
+        /** Sent to be handled again; in a dry run, it would be. */
+        RERUN,
+        /** Reopened earlier in this round and still pending; sent again, and handled once. */
+        UNDER_WAY,
+        /** Handled again in this round or a later one. */
+        ALREADY_RERUN,
+        /** Waiting, dead or discarded; left unchanged. */
+        NOT_COMPLETED,
+        /** Never handled by the subscription, or its inbox row has expired. */
+        NOT_IN_INBOX,
+        /** The raw topic lacks the event or its payload. */
+        NOT_RETAINED
+    }
+
+    private record Event(InboxRow row, StoredEvent content) {}
+
+    private final TailraceConfig config;
+    private final SubscriptionConfig subscription;
+
+    /** @throws OperationFailed if the subscription is not configured */
+    public Rerun(TailraceConfig config, String subscription) {
+        this.config = config;
+        this.subscription = config.subscriptions().stream()
+                .filter(each -> each.name().equals(subscription))
+                .findFirst()
+                .orElseThrow(() -> new OperationFailed("there is no subscription '%s'; the configuration has %s"
+                        .formatted(subscription, config.subscriptionNames())));
+    }
+
+    /**
+     * Sends the events and returns without waiting for their handlers.
+     *
+     * @param window of commit times
+     * @param round 1 or more; an event is handled again at most once in a round
+     * @param dryRun whether to count only
+     * @return the number of events for each outcome that occurred
+     * @throws OperationFailed if the database fails or the raw topic cannot be read; repeat the call
+     */
+    public Map<Outcome, Long> run(TimeWindow window, int round, boolean dryRun) {
+        if (round < 1) {
+            throw new IllegalArgumentException("round must be 1 or more, is " + round);
+        }
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+        return new Database(config.source()).call("rerunning events", connection -> {
+            RerunRows rows = new RerunRows(connection, config, subscription.name(), round);
+            Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
+            try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings);
+                    Redeliveries out = dryRun ? null : new Redeliveries(config, subscription.name())) {
+                List<TopicPartition> partitions = partitions(consumer);
+                Map<TopicPartition, Long> firsts = consumer.beginningOffsets(partitions);
+                long expired = rows.expired(
+                        partitions.stream()
+                                .map(each -> firsts.getOrDefault(each, 0L))
+                                .toList(),
+                        window);
+                if (expired > 0) {
+                    counts.put(Outcome.NOT_RETAINED, expired);
+                }
+                Map<TopicPartition, Long> ends = seek(consumer, partitions, window.since());
+                while (!ends.isEmpty()) {
+                    handle(select(poll(consumer, ends), window, counts), rows, out, counts);
+                }
+            }
+            return counts;
+        });
+    }
+
+    private List<TopicPartition> partitions(KafkaConsumer<byte[], byte[]> consumer) {
+        String topic = config.topicNames().rawEvents();
+        int count = consumer.partitionsFor(topic).size();
+        if (count == 0) {
+            throw new OperationFailed(
+                    "topic " + topic + " does not exist: check namespace and kafka in the configuration");
+        }
+        return IntStream.range(0, count)
+                .mapToObj(n -> new TopicPartition(topic, n))
+                .toList();
+    }
+
+    /** Returns the end offsets. All up to them is read: a recovery appends old events. */
+    private static Map<TopicPartition, Long> seek(
+            KafkaConsumer<byte[], byte[]> consumer, List<TopicPartition> partitions, Instant since) {
+        long from = since.isAfter(Instant.EPOCH.plus(CLOCK_SKEW))
+                ? since.minus(CLOCK_SKEW).toEpochMilli()
+                : 0;
+        Map<TopicPartition, Long> ends = new HashMap<>(consumer.endOffsets(partitions));
+        Map<TopicPartition, OffsetAndTimestamp> starts =
+                consumer.offsetsForTimes(partitions.stream().collect(Collectors.toMap(each -> each, each -> from)));
+        consumer.assign(partitions);
+        ends.forEach((partition, end) -> {
+            OffsetAndTimestamp start = starts.get(partition);
+            consumer.seek(partition, start == null ? end : start.offset());
+        });
+        return ends;
+    }
+
+    /** Reads the next records, and removes finished partitions from {@code ends}. */
+    private List<ConsumerRecord<byte[], byte[]>> poll(
+            KafkaConsumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends) {
+        List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (records.isEmpty() && !ends.isEmpty()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new OperationFailed("Kafka returned no records of " + ends.keySet()
+                        + " in time: check the brokers and repeat the command");
+            }
+            var polled = consumer.poll(POLL);
+            Map.copyOf(ends).forEach((partition, end) -> {
+                polled.records(partition).stream()
+                        .filter(record -> record.offset() < end)
+                        .forEach(records::add);
+                if (consumer.position(partition) >= end) {
+                    consumer.pause(List.of(partition));
+                    ends.remove(partition);
+                }
+            });
+        }
+        return records;
+    }
+
+    private List<Event> select(
+            List<ConsumerRecord<byte[], byte[]>> records, TimeWindow window, Map<Outcome, Long> counts) {
+        Map<UUID, Event> events = new LinkedHashMap<>();
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+            Headers headers = KafkaHeaders.from(record.headers());
+            if (!window.contains(Instant.ofEpochMilli(CommitTime.of(headers).orElse(record.timestamp())))
+                    || !isSubscribed(headers)) {
+                continue;
+            }
+            if (headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()) {
+                counts.merge(Outcome.NOT_RETAINED, 1L, Long::sum);
+            } else {
+                // Of events that share an id, the inbox lets only the first run.
+                event(record, headers)
+                        .ifPresent(event -> events.putIfAbsent(event.row().id(), event));
+            }
+        }
+        return List.copyOf(events.values());
+    }
+
+    private boolean isSubscribed(Headers headers) {
+        return headers.kind().filter(Kind.EVENT::equals).isPresent()
+                && headers.text(HeaderName.CE_SOURCE)
+                        .filter(config.ceSource()::equals)
+                        .isPresent()
+                && headers.text(HeaderName.CE_TYPE)
+                        .flatMap(name -> RowName.event(name).name())
+                        .filter(name -> subscription.takes(
+                                name,
+                                name.version(headers.smallNumber(HeaderName.CE_EVENTVERSION))
+                                        .orElse(1)))
+                        .isPresent();
+    }
+
+    /** Empty for a malformed record, which no handler has seen. */
+    private static Optional<Event> event(ConsumerRecord<byte[], byte[]> record, Headers headers) {
+        String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse(null);
+        if (key != null && key.indexOf(0) >= 0) {
+            return Optional.empty();
+        }
+        try {
+            InboxRow row = new InboxRow(
+                    UUID.fromString(headers.text(HeaderName.CE_ID).orElse("")),
+                    headers.text(HeaderName.CE_TYPE).orElse(""),
+                    key,
+                    record.partition(),
+                    record.offset(),
+                    new Place(headers.smallNumber(HeaderName.SEQ).orElse(-1), record.offset()),
+                    0,
+                    false);
+            return Optional.of(new Event(
+                    row,
+                    new StoredEvent(
+                            headers.withoutDelivery(), record.value() == null ? null : Bytes.of(record.value()))));
+        } catch (IllegalArgumentException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    /** @param out null in a dry run */
+    private static void handle(
+            List<Event> events, RerunRows rows, @Nullable Redeliveries out, Map<Outcome, Long> counts)
+            throws SQLException {
+        if (events.isEmpty()) {
+            return;
+        }
+        List<InboxRow> wanted = events.stream().map(Event::row).toList();
+        Map<UUID, RerunRows.State> states = out == null ? rows.read(wanted) : rows.reopen(wanted);
+        for (Event event : events) {
+            RerunRows.State state = states.getOrDefault(event.row().id(), new RerunRows.State(Outcome.NOT_IN_INBOX, 0));
+            counts.merge(state.outcome(), 1L, Long::sum);
+            if (out != null && (state.outcome() == Outcome.RERUN || state.outcome() == Outcome.UNDER_WAY)) {
+                out.add(event.row().atTurn(state.turn()), Optional.of(event.content()));
+            }
+        }
+        if (out != null) {
+            out.flush();
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.operations.command;
+
+import org.jspecify.annotations.NullMarked;

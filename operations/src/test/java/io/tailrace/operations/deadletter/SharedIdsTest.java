@@ -1,0 +1,204 @@
+package io.tailrace.operations.deadletter;
+
+import static io.tailrace.contract.name.Topics.COMMANDS;
+import static io.tailrace.contract.name.Topics.EVENTS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.CompactedTopic;
+import io.tailrace.broker.TopicKeeper;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.ParkedRows;
+import io.tailrace.operations.Tables;
+import io.tailrace.operations.deadletter.Replay.Order;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.router.topology.RouterTopology;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Rows that share an id keep a dead letter each. */
+@RealParts
+@SuppressWarnings("NullAway.Init") // by beforeEach
+class SharedIdsTest {
+
+    private static final String ID = Tables.id(1);
+    private static final Order ORDER = new Order("real", "operator", false);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private Stack stack;
+    private Tables tables;
+    private TailraceConfig config;
+    private ParkedRows parked;
+    private DeadLetters letters;
+
+    @BeforeEach
+    void topics(Stack stack) throws Exception {
+        this.stack = stack;
+        tables = Tables.on(stack);
+        config = ParkedRows.config(
+                stack.namespace(),
+                stack.bootstrapServers(),
+                "127.0.0.1",
+                stack.postgres().port(),
+                stack.database(),
+                1);
+        parked = new ParkedRows(config);
+        letters = new DeadLetters(config);
+    }
+
+    @Test
+    void eachIsListedReplayedDiscardedAndExpiredByItself() {
+        List<String> values = List.of("a", "b", "c", "d", "e");
+        values.forEach(value -> parked.parkAt(EVENTS, ID, config.ceSource(), values.indexOf(value), value));
+        assertThat(listed(EVENTS)).isEqualTo(values);
+        assertThat(letters.rowIds(EVENTS)).containsExactly(ID);
+        assertThatThrownBy(() -> letters.discard(EVENTS, Set.of(ID), ORDER)).hasMessageContaining("letter id");
+        assertThatThrownBy(() -> letters.skip(EVENTS, Set.of(ID), ORDER)).hasMessageContaining("letter id");
+
+        letters.replay(EVENTS, only(EVENTS, "a"), ORDER);
+        letters.discard(EVENTS, only(EVENTS, "e"), ORDER);
+        assertThat(listed(EVENTS)).containsExactly("b", "c", "d");
+
+        assertThat(new HiddenLetters(config, EVENTS, 0, 3).copy())
+                .as("in slices")
+                .isEqualTo(3);
+        assertThat(compacted(EVENTS)).containsExactlyInAnyOrder("b", "c", "d");
+        try (Admin admin = stack.admin()) {
+            // Letters expire only where it is known that no key stops at them.
+            new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.changelogs(config));
+        }
+        letters.expire(EVENTS, Selection.ALL, Instant.now().plusSeconds(3600), new Order("dry", "operator", true));
+        letters.expire(EVENTS, only(EVENTS, "c"), Instant.now().plusSeconds(3600), ORDER);
+        assertThat(listed(EVENTS)).containsExactly("b", "d");
+
+        letters.replay(EVENTS, Selection.ofRows(Set.of(ID)), ORDER);
+        assertThat(replayed()).containsExactly("a", "b", "d");
+        assertThat(listed(EVENTS)).isEmpty();
+        assertThat(compacted(EVENTS)).isEmpty();
+    }
+
+    @Test
+    void theGuardCopiesHiddenLettersAndTombstonesRemoveOnlyTheirOwn() throws Exception {
+        String topic = config.topicNames().deadLetters(COMMANDS);
+        parked.parkAt(COMMANDS, ID, "shop/north", 1, "outdated");
+        parked.parkAt(COMMANDS, ID, "shop/north", 2, "north");
+        parked.parkAt(COMMANDS, ID, "shop/south", 1, "south");
+        try (Part guard = new DeadLetterGuard(new NoRouter(), config);
+                Admin admin = stack.admin()) {
+            guard.start();
+            stack.reader().awaitCount(4, PATIENCE, topic);
+            ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+            assertThat(admin.describeConfigs(List.of(resource)).all().get().values())
+                    .extracting(
+                            settings -> settings.get("min.compaction.lag.ms").value())
+                    .containsExactly("604800000");
+        }
+        assertThat(compacted(COMMANDS)).containsExactlyInAnyOrder("north", "south");
+
+        parked.parkAt(COMMANDS, ID, "shop/north", 3, null);
+        assertThat(listed(COMMANDS)).as("after a requeue").containsExactly("south");
+        new HiddenLetters(config, COMMANDS, 0, 10).copy();
+        assertThat(compacted(COMMANDS)).containsExactly("south");
+
+        parked.parkAt(COMMANDS, ID, "shop/south", 4, "south again");
+        parked.parkAt(COMMANDS, ID, "shop/north", 4, "north again");
+        parked.write(List.of(new ProducerRecord<>(topic, Bytes.utf8(ID).array(), null)));
+        assertThat(listed(COMMANDS)).as("after a tombstone of release 0.1.0").containsExactly("south again");
+        new HiddenLetters(config, COMMANDS, 0, 10).copy();
+        assertThat(compacted(COMMANDS)).containsExactly("south again");
+        assertThat(new HiddenLetters(config, COMMANDS, 0, 10).copy()).isZero();
+    }
+
+    @Test
+    void lettersWithoutPayloadGetTheirOwnFromTheRawTopic() throws Exception {
+        for (int n = 0; n < 2; n++) {
+            stack.execute(
+                    "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.order-placed', 'k', '%s')"
+                            .formatted(ID, n));
+            parked.capture(ID, Integer.toString(n), "token");
+            parked.parkReference(ID, "omitted", 0, n);
+        }
+        letters.replay(EVENTS, Selection.ALL, ORDER);
+        assertThat(replayed()).containsExactly("0", "1");
+    }
+
+    @Test
+    void aSharedInboxRowIsCancelledWithItsLastLetter() throws Exception {
+        stack.createTopic("billing.dlq", 1);
+        stack.createTopic("billing.retry", 1);
+        tables.deadDelivery("billing", 1, "1 hour");
+        parked.parkAt("billing", ID, config.ceSource(), 1, "a");
+        parked.parkAt("billing", ID, config.ceSource(), 2, "b");
+        letters.discard("billing", only("billing", "b"), ORDER);
+        assertThat(tables.ofDelivery(1, "status")).isEqualTo("DEAD");
+        letters.discard("billing", only("billing", "a"), ORDER);
+        assertThat(tables.ofDelivery(1, "status")).isEqualTo("CANCELLED");
+    }
+
+    @Test
+    void discardingAnUnreadableControlRecordDoesNotDiscardItsRow() {
+        parked.parkMalformed(EVENTS, "retry-0@7", "control");
+        assertThat(letters.discard(EVENTS, Set.of("retry-0@7"), ORDER).count(Outcome.CLEARED))
+                .isEqualTo(1);
+        assertThat(stack.reader().read(config.topicNames().retry(EVENTS))).isEmpty();
+    }
+
+    private Selection only(String x, String value) {
+        return Selection.ofRows(Set.of(letters.list(x, Selection.ALL).stream()
+                .filter(letter -> letter.value().utf8().equals(value))
+                .findAny()
+                .orElseThrow()
+                .letterId()));
+    }
+
+    private List<String> listed(String x) {
+        return letters.list(x, Selection.ALL).stream()
+                .map(letter -> letter.value().utf8())
+                .toList();
+    }
+
+    /** What compaction leaves, and what release 0.1.0 reads. */
+    private List<String> compacted(String x) {
+        return new CompactedTopic(config.kafka(), config.topicNames().deadLetters(x))
+                .read(PATIENCE).values().stream()
+                        .map(live -> live.value().utf8())
+                        .toList();
+    }
+
+    private List<String> replayed() {
+        return stack.reader().read(config.topicNames().retry(EVENTS)).stream()
+                .filter(record -> record.value() != null)
+                .map(record -> Bytes.of(record.value()).utf8())
+                .toList();
+    }
+
+    private static final class NoRouter implements Part {
+        @Override
+        public String name() {
+            return "router";
+        }
+
+        @Override
+        public void start() {}
+
+        @Override
+        public Health health() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.operations.deadletter;
+
+import org.jspecify.annotations.NullMarked;

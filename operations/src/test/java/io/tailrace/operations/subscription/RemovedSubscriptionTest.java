@@ -1,0 +1,67 @@
+package io.tailrace.operations.subscription;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.ParkedRows;
+import io.tailrace.operations.Tables;
+import io.tailrace.operations.deadletter.Replay.Order;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.junit.jupiter.api.Test;
+
+/** What {@code subscriptions forget} does to tables and topics. */
+@RealParts
+class RemovedSubscriptionTest {
+
+    @Test
+    void itsStateGoesAndEveryTaskIsTold(Stack stack) throws Exception {
+        Tables tables = Tables.on(stack);
+        TailraceConfig config = tables.config;
+        String dlq = stack.createTopic("billing.dlq", 1);
+        new ParkedRows(config).park("billing", Tables.id(2), "k", "inline", "{}");
+        tables.waitingDelivery("billing", 1, "k", 1, "NULL", 1);
+        tables.deadDelivery("billing", 2, "1 hour");
+        tables.waitingDelivery("mail", 3, "k", 1, "NULL", 1);
+        stack.execute("SELECT tailrace.pause_events('billing'), tailrace.pause_events('mail')");
+        RemovedSubscription billing = new RemovedSubscription(config, "billing");
+        Order dry = new Order("dry", "operator", true);
+        Order real = new Order("real", "operator", false);
+
+        assertThatThrownBy(() -> new RemovedSubscription(config, "commands")).hasMessageContaining("not a valid");
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.put("group.id", config.namespace().executorGroup("billing", "elsewhere"));
+        settings.put("auto.offset.reset", "earliest");
+        try (KafkaConsumer<byte[], byte[]> executor = new KafkaConsumer<>(settings)) {
+            executor.subscribe(List.of(dlq));
+            assertThat(executor.poll(Duration.ofMinutes(2))).isNotEmpty();
+            assertThatThrownBy(() -> billing.forget(real)).hasMessageContaining("still runs");
+        }
+
+        RemovedSubscription.Found found = new RemovedSubscription.Found(2, 1, 1, List.of(dlq));
+        assertThat(billing.forget(dry)).isEqualTo(found);
+        assertThat(billing.forget(real)).isEqualTo(found);
+        assertThat(billing.forget(dry)).isEqualTo(new RemovedSubscription.Found(0, 0, 0, List.of(dlq)));
+        assertThat(new RemovedSubscription(config, "mail").forget(dry))
+                .isEqualTo(new RemovedSubscription.Found(1, 1, 0, List.of()));
+        assertThat(stack.reader().read(config.topicNames().retry("events")))
+                .allSatisfy(request -> assertThat(TopicReader.headers(request))
+                        .isEqualTo(Map.of(
+                                "tailrace-kind",
+                                "control",
+                                "tailrace-control",
+                                "forget",
+                                "tailrace-subscription",
+                                "billing")))
+                .extracting(ConsumerRecord::partition)
+                .containsExactlyInAnyOrder(0, 1, 2, 3);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.operations.subscription;
+
+import org.jspecify.annotations.NullMarked;

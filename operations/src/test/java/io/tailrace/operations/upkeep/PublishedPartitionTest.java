@@ -1,0 +1,54 @@
+package io.tailrace.operations.upkeep;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.Tables;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class PublishedPartitionTest {
+
+    @Test
+    void cleanUpDeletesFromANewPartitionThatAnotherToolPublishes(Stack stack) throws Exception {
+        Tables tables = Tables.on(stack);
+        String role = stack.namespace() + "_cleaner";
+        stack.execute("CREATE ROLE " + role);
+        try (Connection connection = stack.connect()) {
+            Schema.partitionOutbox(
+                    connection,
+                    TableNames.DEFAULT,
+                    Ownership.of(
+                            tables.config.namespace(), tables.config.source().name()));
+            stack.execute(
+                    "CREATE TABLE tailrace.later PARTITION OF tailrace.outbox FOR VALUES FROM (MINVALUE) TO (MAXVALUE)");
+            tables.event(1, "8 days");
+            stack.execute(
+                    "CREATE PUBLICATION other FOR ALL TABLES",
+                    "GRANT USAGE ON SCHEMA tailrace TO " + role,
+                    "GRANT SELECT, DELETE ON ALL TABLES IN SCHEMA tailrace TO " + role,
+                    "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO " + role);
+            EngineRead.Mark read = new EngineRead.Mark(Long.parseLong(tables.text("SELECT pg_current_xact_id()::xid")));
+            connection.createStatement().execute("SET ROLE " + role);
+
+            assertThat(DoneRows.ofEvents(TableNames.DEFAULT)
+                            .delete(
+                                    connection,
+                                    Duration.ofDays(7),
+                                    read,
+                                    Set.of(),
+                                    Waiting.unless(new CountDownLatch(1))))
+                    .isOne();
+        } finally {
+            stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
+        }
+    }
+}
