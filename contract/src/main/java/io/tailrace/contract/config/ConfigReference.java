@@ -12,21 +12,14 @@ public final class ConfigReference {
     /** The page, in Markdown, ending with a line end. */
     public static String markdown() {
         StringBuilder page = new StringBuilder("""
-                # Configuration
+                # Configuration keys
 
-                One YAML file, given with `--config`. Printed by `tailrace config reference`; `tailrace config check` reads a file and
-                names everything that is wrong with it.
-
-                - What is not listed here is an error: no key is passed over.
-                - A value may hold `${NAME}`, an environment variable, `${NAME:-otherwise}`, with a value for when it is not set or
-                  empty, and `${file:/path}`, the content of a file without its last line end. `$${` is a literal `${`.
-                - Durations carry their unit: `250ms`, `10s`, `5m`, `2h`, `14d`. Sizes are bytes or `64KiB`, `1MiB`, `2GiB`.
-                - `*` stands for a name of your choice, `[]` for the elements of a list.
-                - A file has `source`, or `sources` with a list of them; not both.
+                `tailrace config reference` prints these keys. `*` stands for a name of your choice, `[]` for a list element.
+                Durations are written as `250ms`, `10s`, `5m`, `2h` or `14d`, sizes as bytes, `64KiB`, `1MiB` or `2GiB`.
                 """);
         sections().forEach((section, keys) -> {
             page.append("\n## ").append(section).append("\n\n");
-            page.append("| key | value | default | |\n|---|---|---|---|\n");
+            page.append("| key | value | default | meaning |\n|---|---|---|---|\n");
             keys.forEach(key -> page.append(row(key)));
         });
         return page.toString();
@@ -37,8 +30,7 @@ public final class ConfigReference {
         for (Key<?> key : Keys.ALL) {
             int dot = key.path().indexOf('.');
             sections.computeIfAbsent(
-                            dot < 0 ? "at the top" : key.path().substring(0, dot),
-                            absent -> new java.util.ArrayList<>())
+                            dot < 0 ? key.path() : key.path().substring(0, dot), absent -> new java.util.ArrayList<>())
                     .add(key);
         }
         return sections;
@@ -52,7 +44,7 @@ public final class ConfigReference {
 
     private static String byDefault(Key<?> key) {
         if (key == Keys.ON_DEAD_LETTER_BY_NAME) {
-            return "as of the name without its version, else as in `executor.on-dead-letter`";
+            return "as for the unversioned name, else `executor.on-dead-letter`";
         }
         if (key.path().startsWith("executor.retry-by-name.")) {
             return "as in `executor.retry`";
@@ -67,7 +59,7 @@ public final class ConfigReference {
             return "as in `router.routes.on-dead-letter`";
         }
         if (key == Keys.RULE_TOPIC) {
-            return "as without a rule";
+            return "the default route";
         }
         if (key == Keys.SOURCE.name || key == Keys.SOURCES.name) {
             return "the database";

@@ -6,23 +6,15 @@ import java.time.Duration;
 /** The three keys of a retry policy, wherever one stands. */
 final class RetryKeys {
 
-    private static final Key<Duration> BASE = Key.of(
-                    "retry.base",
-                    ValueType.DURATION,
-                    "Wait after the first failure; it doubles with every further one.")
+    private static final Key<Duration> BASE = Key.of("retry.base", ValueType.DURATION, "First retry delay.")
             .between(Duration.ofMillis(1), Duration.ofDays(1));
-    private static final Key<Duration> CAP = Key.of(
-                    "retry.cap", ValueType.DURATION, "Longest wait, the jitter of ±20 % included; at least the base.")
+    private static final Key<Duration> CAP = Key.of("retry.cap", ValueType.DURATION, "Longest retry delay.")
             .between(Duration.ofMillis(1), Duration.ofDays(7));
-    static final Key<Integer> MAX_ATTEMPTS = Key.of(
-                    "retry.max-attempts", ValueType.NUMBER, "Attempts before the row is a dead letter.")
-            .between(1, RetryPolicy.MOST_ATTEMPTS);
+    static final Key<Integer> MAX_ATTEMPTS =
+            Key.of("retry.max-attempts", ValueType.NUMBER, "Attempt limit.").between(1, RetryPolicy.MOST_ATTEMPTS);
     /** No other failure of an event is mended by trying again: see the table of the router. */
     static final Key<Integer> ROUTER_MAX_ATTEMPTS = Key.of(
-                    "retry.max-attempts",
-                    ValueType.NUMBER,
-                    "Attempts before an event without a route is a dead letter: 1 is one, any more are two. Nothing else uses one: a"
-                            + " destination that is down is waited for without an end, any other failure is a dead letter at once.")
+                    "retry.max-attempts", ValueType.NUMBER, "1 disables the single retry of unroutable events.")
             .between(1, RetryPolicy.MOST_ATTEMPTS);
 
     final String section;

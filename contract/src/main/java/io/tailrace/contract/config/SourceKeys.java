@@ -28,45 +28,31 @@ final class SourceKeys {
         name = Key.of(
                 section + "." + NAME,
                 ValueType.TEXT,
-                ("Takes the place of the database in everything that is named after it: slot, publication, `ce_source`, groups and"
-                                + " transactional ids. 1 to %d characters of A-Z, a-z, 0-9, `_`, `-` and `.`. Chosen once, like"
-                                + " the namespace: under another one it would be another source.")
+                "Used in slot, publication, groups and `ce_source`: 1 to %d letters, digits, `_`, `-`, `.`. Cannot be changed."
                         .formatted(SourceConfig.MAX_NAME_LENGTH));
-        host = Key.of(
-                        section + ".host",
-                        Addresses.DATABASE_HOST,
-                        "PostgreSQL server. The engine needs a direct address; the other parts may use a pooler.")
+        host = Key.of(section + ".host", Addresses.DATABASE_HOST, "PostgreSQL host.")
                 .byDefault("localhost");
-        port = Key.of(section + ".port", ValueType.NUMBER, "Port of the PostgreSQL server.")
+        port = Key.of(section + ".port", ValueType.NUMBER, "PostgreSQL port.")
                 .between(1, 65_535)
                 .byDefault(5432);
-        database = Key.of(
-                section + ".database",
-                Addresses.DATABASE,
-                "The database whose tables are captured and whose commands are run.");
-        user = Key.of(
-                section + ".user",
-                ValueType.TEXT,
-                "Needs LOGIN and REPLICATION for the engine, and the tables for the executor and the operator's verbs.");
-        password = Key.of(section + ".password", ValueType.TEXT, "Password of that user; may be empty.")
+        database = Key.of(section + ".database", Addresses.DATABASE, "Database name.");
+        user = Key.of(section + ".user", ValueType.TEXT, "Login role.");
+        password = Key.of(section + ".password", ValueType.TEXT, "Its password.")
                 .byDefault("")
                 .asSecret();
         sslMode = Key.of(
                         section + ".sslmode",
                         ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
-                        "How the connection to PostgreSQL is encrypted, as libpq means it.")
+                        "As in libpq.")
                 .byDefault("prefer");
         tls = tls(section);
-        properties = optional(
-                        section + ".properties.*",
-                        "Further properties of the PostgreSQL JDBC driver: Kerberos, authentication plug-ins, `prepareThreshold`."
-                                + " Those that Tailrace relies on are refused by name. Never printed.")
+        properties = optional(section + ".properties.*", "JDBC driver properties. Never printed.")
                 .asSecret();
-        schema = Key.of(section + ".tables.schema", ValueType.TEXT, "Schema of all tables and functions.")
+        schema = Key.of(section + ".tables.schema", ValueType.TEXT, "Schema name.")
                 .byDefault(TableNames.DEFAULT.schema());
-        outbox = Key.of(section + ".tables.outbox", ValueType.TEXT, "Table of the events.")
+        outbox = Key.of(section + ".tables.outbox", ValueType.TEXT, "Event table.")
                 .byDefault(TableNames.DEFAULT.outbox());
-        internalCommand = Key.of(section + ".tables.internal-command", ValueType.TEXT, "Table of the commands.")
+        internalCommand = Key.of(section + ".tables.internal-command", ValueType.TEXT, "Command table.")
                 .byDefault(TableNames.DEFAULT.internalCommand());
     }
 
@@ -80,13 +66,9 @@ final class SourceKeys {
 
     private static List<Key<String>> tls(String section) {
         return List.of(
-                optional(
-                        section + ".sslrootcert",
-                        "PEM file with the authorities for `verify-ca` and `verify-full`, or `system` for those of the JVM."),
-                optional(section + ".sslcert", "PEM file with the client certificate."),
-                optional(
-                        section + ".sslkey",
-                        "File with the client's private key: PKCS#8 as PEM or DER, or a PKCS#12 store."),
+                optional(section + ".sslrootcert", "Trusted authorities: a PEM file or `system`."),
+                optional(section + ".sslcert", "Client certificate file (PEM)."),
+                optional(section + ".sslkey", "Client key file."),
                 optional(section + ".sslpassword", "Password of an encrypted `sslkey`.")
                         .asSecret());
     }
