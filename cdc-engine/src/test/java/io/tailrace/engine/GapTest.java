@@ -38,11 +38,8 @@ class GapTest {
         stack.execute(
                 EngineFixture.dropSlot(config.slot()),
                 DATED.formatted("a.first", "2001-01-01"),
-                "INSERT INTO tailrace.outbox (event_name, ordering_key, occurred_at, inserted_at) VALUES ('a.second', 'k', '2000-01-01', '2000-01-01')");
-        // As a statement that began first, waited for a lock, and inserted last.
-        stack.execute(
-                DATED.formatted("a.third", "now"),
-                "UPDATE tailrace.outbox SET inserted_at = now() - interval '5 minutes' WHERE event_name = 'a.third'");
+                DATED.formatted("a.second", "2000-01-01"),
+                DATED.formatted("a.third", "now"));
 
         assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(3);
         assertThat(names(stack, 3)).containsExactly("a.first", "a.second", "a.third");
@@ -59,7 +56,7 @@ class GapTest {
         stack.execute(
                 EngineFixture.dropSlot(config.slot()),
                 DATED.formatted("a.unread", "now"),
-                "UPDATE tailrace.outbox SET inserted_at = now() - interval '4 days' WHERE event_name = 'a.unread'");
+                "UPDATE tailrace.outbox SET occurred_at = now() - interval '4 days' WHERE event_name = 'a.unread'");
         assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
     }
 
@@ -113,7 +110,7 @@ class GapTest {
                     .get();
         }
         RefusalTest.awaitNobody(stack);
-        stack.execute("UPDATE tailrace.outbox SET inserted_at = now() - interval '30 days'");
+        stack.execute("UPDATE tailrace.outbox SET occurred_at = now() - interval '30 days'");
         return EngineFixture.config(stack);
     }
 

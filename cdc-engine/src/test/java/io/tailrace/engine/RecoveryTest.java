@@ -224,7 +224,7 @@ class RecoveryTest {
             late.setAutoCommit(false);
             try (EngineFixture fixture = new EngineFixture(stack).started()) {
                 stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.forgotten')");
-                stack.execute("UPDATE tailrace.outbox SET inserted_at = now() - interval '30 days'");
+                stack.execute("UPDATE tailrace.outbox SET occurred_at = now() - interval '30 days'");
                 stack.reader().awaitCount(1, EngineFixture.PATIENCE, rawEvents);
                 try (Statement statement = late.createStatement()) {
                     statement.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.late')");

@@ -93,7 +93,7 @@ class TableChangesTest {
             rows.awaitMore(50);
             stack.execute(
                     // Other columns in another order, one of them dropped: what is attached need not look alike inside.
-                    "CREATE TABLE tailrace.attached (gone int, inserted_at timestamptz, occurred_at timestamptz NOT NULL DEFAULT clock_timestamp())",
+                    "CREATE TABLE tailrace.attached (gone int, occurred_at timestamptz NOT NULL DEFAULT clock_timestamp())",
                     "ALTER TABLE tailrace.attached DROP COLUMN gone, ADD COLUMN payload json, ADD COLUMN headers json,"
                             + " ADD COLUMN payload_binary bytea, ADD COLUMN event_version int, ADD COLUMN id uuid NOT NULL,"
                             + " ADD COLUMN event_name text NOT NULL, ADD COLUMN ordering_key text, ADD COLUMN content_type text,"

@@ -66,7 +66,7 @@ public final class Tables {
     public void event(int n, String age) throws SQLException {
         stack.execute("INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('" + id(n)
                 + "', 'a.thing', now() - interval '" + age + "')");
-        stack.execute("UPDATE tailrace.outbox SET inserted_at = occurred_at WHERE id = '" + id(n) + "'");
+        stack.execute("DELETE FROM tailrace.dated_event WHERE id = '" + id(n) + "'");
     }
 
     /** @param doneAge null when it is not */

@@ -24,10 +24,33 @@ BEGIN
 END
 $sql$;
 
--- Clean-up and recovery go by inserted_at, because applications may set occurred_at. Existing rows keep NULL, so the table is not
--- rewritten.
-ALTER TABLE ${outbox} ADD COLUMN inserted_at timestamptz;
-ALTER TABLE ${outbox} ALTER COLUMN inserted_at SET DEFAULT statement_timestamp();
+-- Clean-up and recovery go by the time of the insert. That is occurred_at, except for the events in this table. It is no column of the
+-- outbox, because COPY, ATTACH PARTITION and SELECT * depend on the list of columns. It has no key, because events may share an id.
+CREATE TABLE ${schema}.dated_event (
+    id          uuid NOT NULL,
+    occurred_at timestamptz NOT NULL,
+    inserted_at timestamptz NOT NULL
+);
+CREATE INDEX ON ${schema}.dated_event (id);
+ALTER TABLE ${schema}.dated_event REPLICA IDENTITY FULL;
+
+-- A role that may read the outbox needs no further grant. Other roles see no row.
+CREATE VIEW ${schema}.event_insert_time WITH (security_barrier) AS
+    SELECT * FROM ${schema}.dated_event WHERE (SELECT pg_catalog.has_table_privilege(${outbox_text}::text, 'SELECT'));
+GRANT SELECT ON ${schema}.event_insert_time TO PUBLIC;
+
+CREATE FUNCTION ${schema}.record_insert_time() RETURNS trigger
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    INSERT INTO ${schema}.dated_event VALUES (NEW.id, NEW.occurred_at, clock_timestamp());
+    RETURN NULL;
+END
+$sql$;
+REVOKE ALL ON FUNCTION ${schema}.record_insert_time() FROM PUBLIC;
+-- AFTER, so that a row that ON CONFLICT skips is not recorded.
+CREATE TRIGGER record_insert_time AFTER INSERT ON ${outbox} FOR EACH ROW
+    WHEN (NEW.occurred_at NOT BETWEEN statement_timestamp() - interval '1 second' AND clock_timestamp() + interval '1 second')
+    EXECUTE FUNCTION ${schema}.record_insert_time();
 
 -- ORMs list every column and send NULL for those that the application did not set. The triggers put the defaults in their place.
 CREATE FUNCTION ${schema}.fill_event() RETURNS trigger
@@ -37,7 +60,6 @@ BEGIN
         NEW.id := ${schema}.new_id();
     END IF;
     NEW.occurred_at := coalesce(NEW.occurred_at, clock_timestamp());
-    NEW.inserted_at := statement_timestamp();
     -- Some ORMs write an unset JSON field as JSON null.
     IF NEW.payload_binary IS NOT NULL THEN
         NEW.payload := nullif(NEW.payload::text, 'null');
@@ -113,6 +135,7 @@ BEGIN
          WHERE c.oid = ${outbox_text}::regclass AND a.privilege_type IN ('UPDATE', 'DELETE')
     LOOP
         EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.set_replica_identity() TO %s', ${schema_text}, executor);
+        EXECUTE pg_catalog.format('GRANT SELECT, DELETE ON %I.dated_event TO %s', ${schema_text}, executor);
     END LOOP;
 END
 $sql$;

@@ -9,6 +9,8 @@ DECLARE
         (date_trunc('month', now() AT TIME ZONE 'UTC' + interval '7 days') + interval '1 month') AT TIME ZONE 'UTC';
     has_view boolean := pg_catalog.to_regclass(pg_catalog.format('%I.outbox_insert', ${schema_text})) IS NOT NULL;
     oldest timestamptz;
+    triggers json;
+    own record;
     unread record;
     granted record;
 BEGIN
@@ -21,13 +23,15 @@ BEGIN
     IF (SELECT relkind <> 'r' FROM pg_catalog.pg_class WHERE oid = ${outbox_text}::regclass) THEN
         RAISE EXCEPTION '% is partitioned already', ${outbox_text};
     END IF;
+    SELECT pg_catalog.json_object_agg(tgname, pg_catalog.pg_get_triggerdef(oid)) INTO triggers FROM pg_catalog.pg_trigger
+        WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time');
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
     -- LIKE copies no triggers. Every partition gets those of the root.
-    DROP TRIGGER IF EXISTS fill_event ON ${outbox_first};
-    IF EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = ${outbox_text}::regclass AND attname = 'inserted_at') THEN
-        CREATE TRIGGER fill_event BEFORE INSERT ON ${outbox} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_event();
-    END IF;
+    FOR own IN SELECT * FROM pg_catalog.json_each_text(triggers) LOOP
+        EXECUTE pg_catalog.format('DROP TRIGGER %I ON %s', own.key, ${outbox_first_text});
+        EXECUTE own.value;
+    END LOOP;
     -- The view has followed the renamed table.
     IF has_view THEN
         CREATE OR REPLACE VIEW ${schema}.outbox_insert WITH (security_barrier) AS SELECT * FROM ${outbox} WHERE false;

@@ -71,10 +71,9 @@ class BatchTest {
             }
             rows(connection, "SELECT set_config('synchronous_commit', 'on', true)");
             connection.commit();
-            assertTwice(
-                    rows(
-                            connection,
-                            "SELECT to_jsonb(o) - 'occurred_at' - 'inserted_at', payload, headers FROM tailrace.outbox o ORDER BY ctid"));
+            assertTwice(rows(
+                    connection,
+                    "SELECT to_jsonb(o) - 'occurred_at', payload, headers FROM tailrace.outbox o ORDER BY ctid"));
             // A message of pgoutput starts with 'M', its flags and its LSN.
             assertTwice(rows(connection, """
                     SELECT substr(c.data, 11) FROM tailrace.source s, pg_logical_slot_peek_binary_changes(s.slot::name, NULL, NULL,

@@ -36,7 +36,7 @@ class ForeignPublicationsTest {
         }
         stack.execute(
                 "CREATE TABLE public.later PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO ('3000-01-01')",
-                "INSERT INTO tailrace.outbox (event_name, occurred_at, inserted_at) VALUES ('a.b', '2999-02-01', NULL)");
+                "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', '2999-02-01')");
 
         assertThat(Database.differences(stack))
                 .singleElement()

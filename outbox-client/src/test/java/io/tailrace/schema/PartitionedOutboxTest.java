@@ -104,16 +104,20 @@ class PartitionedOutboxTest {
             assertThat(Database.rows(connection, "SELECT DISTINCT tableoid::regclass FROM tailrace.outbox"))
                     .containsExactly("tailrace.outbox_default");
             assertThat(Database.differences(stack)).isEmpty();
-            Jdbc.run(connection, "INSERT INTO tailrace.outbox (event_name, inserted_at) VALUES ('a.copied', NULL)");
-            assertThat(Database.rows(connection, "SELECT id FROM tailrace.outbox WHERE inserted_at IS NULL"))
-                    .isEmpty();
+            Jdbc.run(
+                    connection,
+                    "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES (NULL, 'a.copied', '1990-01-01')");
+            assertThat(Database.rows(
+                            connection, "SELECT id FROM tailrace.dated_event WHERE occurred_at = '1990-01-01'"))
+                    .hasSize(1);
 
             // The migration that adds a limit reads no partition.
             Jdbc.run(connection, """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
                     DROP FUNCTION tailrace.fill_event(), tailrace.fill_command(), tailrace.set_replica_identity() CASCADE;
-                    ALTER TABLE tailrace.outbox DROP COLUMN inserted_at;
+                    DROP FUNCTION tailrace.record_insert_time() CASCADE;
+                    DROP TABLE tailrace.dated_event CASCADE;
                     ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
                     DELETE FROM tailrace.schema_version WHERE description = 'limits'""");
             assertThat(Database.migrate(stack).done()).containsExactly("applied V012 limits");

@@ -170,10 +170,7 @@ public final class Comparison implements AutoCloseable {
     public void lacking(Taker taker) throws SQLException {
         // Of rows that share an id the topic has had the first ones; which they were only the count can tell.
         String outbox = tables.qualified(tables.outbox());
-        // A statement may wait for a lock before it inserts. The default of occurred_at is taken after that wait.
-        String inOrder =
-                "CASE WHEN t.occurred_at BETWEEN %1$s AND %1$s + interval '1 hour' THEN t.occurred_at ELSE %1$s END"
-                        .formatted(inserted);
+
         read(
                 false,
                 """
@@ -188,7 +185,7 @@ public final class Comparison implements AutoCloseable {
                                 captured(false).selected("occurred_at", "t.xmin"),
                                 outbox,
                                 captured(false).selected("occurred_at", "t.row_xmin"),
-                                inOrder),
+                                inserted),
                 taker);
         read(
                 true,
@@ -267,12 +264,13 @@ public final class Comparison implements AutoCloseable {
     }
 
     private void findInsertTime() throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(
-                "SELECT 1 FROM pg_attribute WHERE attrelid = ?::regclass AND attname = 'inserted_at'")) {
-            statement.setString(1, tables.qualified(tables.outbox()));
+        try (PreparedStatement statement = connection.prepareStatement("SELECT 1 WHERE to_regclass(?) IS NOT NULL")) {
+            statement.setString(1, tables.qualified("event_insert_time"));
             try (ResultSet column = statement.executeQuery()) {
                 if (column.next()) {
-                    inserted = "coalesce(t.inserted_at, t.occurred_at)";
+                    inserted =
+                            "coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = t.id AND d.occurred_at = t.occurred_at), t.occurred_at)"
+                                    .formatted(tables.qualified("event_insert_time"));
                 }
             }
         }

@@ -38,6 +38,13 @@ public final class DoneRows {
     private static final String DELETE =
             "DELETE FROM ONLY %1$s t WHERE t.ctid = ANY (?::tid[]) AND t.%2$s = ANY (?) AND %3$s AND %4$s";
 
+    private static final String INSERTED =
+            "coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = t.id AND d.occurred_at = t.occurred_at), t.occurred_at)";
+
+    private static final String DELETE_INSERT_TIMES = """
+            DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
+                AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.id AND o.occurred_at = t.occurred_at)""";
+
     private static final String NO_REPLICA_IDENTITY = "55000";
 
     private final String schema;
@@ -70,7 +77,7 @@ public final class DoneRows {
                 names,
                 names.outbox(),
                 "id",
-                OLDER.formatted("coalesce(t.inserted_at, t.occurred_at)"),
+                OLDER.formatted(INSERTED.formatted(names.qualified("event_insert_time"))),
                 1,
                 Optional.empty());
     }
@@ -96,6 +103,19 @@ public final class DoneRows {
         String condition = "(t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER.formatted("t.completed_at")
                 + " OR t.status = 'DEAD' AND NOT t.halts AND " + OLDER.formatted("t.failed_at") + ")";
         return new DoneRows(names, TableNames.DELIVERY, "event_id", condition, 2, Optional.empty());
+    }
+
+    /** Deletes the insert times of events that are gone, also of those whose partition was dropped. */
+    public static void deleteInsertTimes(Connection connection, TableNames names, Waiting waiting) throws SQLException {
+        Sweep.over(connection, names.qualified("dated_event"), waiting, stretch -> {
+            try (PreparedStatement statement = connection.prepareStatement(
+                    DELETE_INSERT_TIMES.formatted(stretch.table(), names.qualified(names.outbox())))) {
+                statement.setString(1, stretch.after());
+                statement.setString(2, stretch.before());
+                statement.executeUpdate();
+            }
+            return Optional.empty();
+        });
     }
 
     /** The name of the table. */

@@ -87,6 +87,7 @@ final class Retention {
                 LOG.warn("Rows that are done stay for now, an operator's purge takes long: source={}", source());
             }
         }
+        DoneRows.deleteInsertTimes(connection, tables, waiting);
     }
 
     private void purge(Connection connection, Mark read, Waiting waiting) throws SQLException {

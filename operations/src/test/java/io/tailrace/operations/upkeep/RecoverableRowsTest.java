@@ -11,6 +11,7 @@ import io.tailrace.operations.upkeep.EngineRead.Mark;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -27,11 +28,11 @@ class RecoverableRowsTest {
     @Test
     void theAgeOfAnEventCountsFromItsInsert(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
-        tables.event(1, "8 days");
-        tables.event(2, "0 days");
+        String insert = "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('%s', 'a.b', '%s')";
         stack.execute(
-                "UPDATE tailrace.outbox SET occurred_at = CASE id WHEN '%s' THEN timestamptz 'infinity' ELSE '2000-01-01' END"
-                        .formatted(id(1)));
+                insert.formatted(id(1), "infinity"),
+                "UPDATE tailrace.dated_event SET inserted_at = now() - interval '8 days'",
+                insert.formatted(id(2), "2000-01-01"));
         try (Connection upkeep = stack.connect();
                 Tables.Reading engine = tables.reading()) {
             // An open transaction in another database delays the mark.
@@ -42,6 +43,12 @@ class RecoverableRowsTest {
                 DoneRows.ofEvents(TableNames.DEFAULT).delete(upkeep, Duration.ofDays(7), read, Set.of(), WAITING);
                 assertThat(tables.rows()).containsExactly(2);
             });
+            DoneRows.deleteInsertTimes(upkeep, TableNames.DEFAULT, WAITING);
+            try (ResultSet left = upkeep.createStatement()
+                    .executeQuery("SELECT string_agg(id::text, ',') FROM tailrace.dated_event")) {
+                left.next();
+                assertThat(left.getString(1)).isEqualTo(id(2).toString());
+            }
         }
     }
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class RetentionTest {
 
-    private static final String AS_BEFORE_THE_UPGRADE = "UPDATE tailrace.outbox SET inserted_at = NULL";
+    private static final String AS_BEFORE_THE_UPGRADE = "DELETE FROM tailrace.dated_event";
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Waiting WAITING = Waiting.unless(new CountDownLatch(1));
@@ -178,7 +178,8 @@ class RetentionTest {
     void aPartitionWithoutPrivilegesKeepsNoOtherFromBeingCleaned() throws Exception {
         stack.execute("CREATE SCHEMA parted");
         stack.execute(
-                "CREATE TABLE parted.outbox (id uuid, occurred_at timestamptz, inserted_at timestamptz) PARTITION BY LIST (id)");
+                "CREATE TABLE parted.outbox (id uuid, occurred_at timestamptz) PARTITION BY LIST (id)",
+                "CREATE VIEW parted.event_insert_time AS TABLE tailrace.dated_event");
         for (int n = 1; n <= 2; n++) {
             stack.execute(
                     "CREATE TABLE parted.part_%s PARTITION OF parted.outbox FOR VALUES IN ('%s')".formatted(n, id(n)));
@@ -187,7 +188,8 @@ class RetentionTest {
         String cleaner = "cleaner_" + stack.namespace();
         stack.execute("CREATE ROLE " + cleaner);
         stack.execute("GRANT USAGE ON SCHEMA parted TO " + cleaner);
-        stack.execute("GRANT SELECT, UPDATE, DELETE ON parted.outbox, parted.part_2 TO " + cleaner);
+        stack.execute(
+                "GRANT SELECT, UPDATE, DELETE ON parted.outbox, parted.event_insert_time, parted.part_2 TO " + cleaner);
         DoneRows events = DoneRows.ofEvents(new TableNames("parted", "outbox", "internal_command"));
         try (Connection upkeep = stack.connect()) {
             Mark read = read(new EngineRead(tables.config.slot()), upkeep);
