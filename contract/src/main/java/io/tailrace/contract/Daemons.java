@@ -1,0 +1,31 @@
+package io.tailrace.contract;
+
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+
+/** Creates named daemon threads and timers. */
+public final class Daemons {
+
+    private Daemons() {}
+
+    /** A thread that is not started yet. */
+    public static Thread thread(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    public static Thread start(String name, Runnable task) {
+        Thread thread = thread(name, task);
+        thread.start();
+        return thread;
+    }
+
+    /** A timer that drops cancelled tasks at once, and ignores tasks that are scheduled after its shutdown. */
+    public static ScheduledThreadPoolExecutor timer(String name, int threads) {
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
+                threads, task -> thread(name, task), new ThreadPoolExecutor.DiscardPolicy());
+        timer.setRemoveOnCancelPolicy(true);
+        return timer;
+    }
+}

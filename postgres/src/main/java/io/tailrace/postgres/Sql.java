@@ -1,0 +1,108 @@
+package io.tailrace.postgres;
+
+import java.sql.Array;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one SQL statement in the transaction of a connection.
+ *
+ * <p>Parameters are bound in order. An empty {@link OptionalInt} or {@link OptionalLong} is a NULL of that type.
+ */
+public final class Sql {
+
+    private static final Object NULL_TEXT = new Object();
+
+    private Sql() {}
+
+    /** Reads the current row of a result. */
+    public interface RowMapper<T> {
+        T map(ResultSet row) throws SQLException;
+    }
+
+    /** The rows of the first statement in {@code sql}. */
+    public static <T> List<T> list(
+            Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            execute(statement, parameters);
+            ResultSet rows = statement.getResultSet();
+            List<T> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(mapper.map(rows));
+            }
+            return all;
+        }
+    }
+
+    public static <T> Optional<T> first(
+            Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        List<T> rows = list(connection, sql, mapper, parameters);
+        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
+    }
+
+    /** For a query that always returns a row. */
+    public static <T> T one(Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        return first(connection, sql, mapper, parameters).orElseThrow();
+    }
+
+    /** Whether the query returns a row whose first column is true. */
+    public static boolean isTrue(Connection connection, String sql, @Nullable Object... parameters)
+            throws SQLException {
+        return first(connection, sql, row -> row.getBoolean(1), parameters).orElse(false);
+    }
+
+    /** Returns the number of changed rows, or -1 for a query. */
+    public static int run(Connection connection, String sql, @Nullable Object... parameters) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            execute(statement, parameters);
+            return statement.getUpdateCount();
+        }
+    }
+
+    /** A text parameter that keeps its type when it is NULL. The driver prepares a statement again whenever a type changes. */
+    public static Object text(@Nullable String value) {
+        return value == null ? NULL_TEXT : value;
+    }
+
+    /** An array parameter with one element for each item. */
+    public static <T> Array array(
+            Connection connection, String type, Collection<T> items, Function<T, ? extends @Nullable Object> element)
+            throws SQLException {
+        return connection.createArrayOf(type, items.stream().map(element).toArray());
+    }
+
+    public static @Nullable Long nullableLong(ResultSet row, String column) throws SQLException {
+        long value = row.getLong(column);
+        return row.wasNull() ? null : value;
+    }
+
+    private static void execute(PreparedStatement statement, @Nullable Object[] parameters) throws SQLException {
+        for (int index = 1; index <= parameters.length; index++) {
+            Object value = parameters[index - 1];
+            if (value == NULL_TEXT) {
+                statement.setString(index, null);
+            } else if (value instanceof OptionalLong number) {
+                statement.setObject(index, number.isPresent() ? number.getAsLong() : null, Types.BIGINT);
+            } else if (value instanceof OptionalInt number) {
+                statement.setObject(index, number.isPresent() ? number.getAsInt() : null, Types.INTEGER);
+            } else {
+                statement.setObject(index, value);
+            }
+        }
+        statement.execute();
+    }
+}
