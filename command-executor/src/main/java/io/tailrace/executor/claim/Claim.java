@@ -64,6 +64,15 @@ public record Claim(
         return new Claim(request, verdict, whole, waitMillis, met, detail, xid);
     }
 
+    public UUID id() {
+        return request.id();
+    }
+
+    /** The name of the row, for a verdict that has a row. */
+    public String name() {
+        return theRow().name();
+    }
+
     /** The row of a verdict that has one. */
     public CommandRow theRow() {
         return Objects.requireNonNull(row, () -> verdict + " has no row");

@@ -46,7 +46,7 @@ public record ClaimRequest(
     }
 
     /** The event of a request for one. */
-    EventContent theEvent() {
+    public EventContent theEvent() {
         return Objects.requireNonNull(event, () -> "row " + id + " is no event");
     }
 }

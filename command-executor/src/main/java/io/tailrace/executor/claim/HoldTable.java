@@ -4,196 +4,108 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.HoldKind;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Types;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The names whose commands, or whose events of one subscription, do not run for now. Every method runs in the transaction of the connection
- * it is given and never ends it. What each one locks, and by which index, stands beside its function in {@code V004__holds.sql},
- * {@code V008__held_events.sql} and {@code V013__probe_order.sql}. Immutable.
- */
+/** Reads and changes the paused names of one channel. Every method runs in the transaction of its connection. Immutable. */
 public final class HoldTable {
 
-    private static final String BY = "executor";
+    private final String channel;
+    private final String select;
 
-    private final String subscription;
-    private final String all;
-    private final String one;
-    private final String hold;
-    private final String release;
-    private final String wake;
-    private final String probe;
-    private final String putOff;
-
-    /** Of commands, on the functions of a schema. */
+    /** For commands. */
     public HoldTable(TableNames names) {
         this(names, Topics.COMMANDS);
     }
 
-    /** Of a subscription, on the functions of a schema. */
-    public HoldTable(TableNames names, String subscription) {
-        this.subscription = subscription;
-        String held = "SELECT name, kind, probe, probe_due FROM " + names.qualified("held_names") + "(?)";
-        this.all = held;
-        this.one = held + " WHERE name IN (?,?)";
-        this.hold = "SELECT " + names.qualified("hold_name") + "(?,?,?,?,?,?)";
-        this.release = "SELECT " + names.qualified("release_name") + "(?,?,?)";
-        this.wake = "SELECT " + names.qualified("wake_held") + "(?,?)";
-        this.probe = "SELECT " + names.qualified("probe_held") + "(?,?,?)";
-        this.putOff = "SELECT " + names.qualified("put_off_probe") + "(?,?,?)";
-    }
-
-    /** Those that are called here, with their arguments; {@code waking} is called by one of them, with the caller's rights. */
-    static Stream<String> functions(TableNames names, String waking) {
-        return Stream.of(
-                        "held_names(text)",
-                        "hold_name(text,text,text,text,text,bigint)",
-                        "release_name(text,text,text)",
-                        "wake_held(text,integer)",
-                        waking,
-                        "probe_held(text,text,bigint)",
-                        "put_off_probe(text,text,bigint)")
-                .map(function -> TableNames.quoted(names.schema()) + "." + function);
+    public HoldTable(TableNames names, String channel) {
+        this.channel = channel;
+        this.select = "SELECT * FROM " + TableNames.quoted(names.schema()) + ".";
     }
 
     /**
-     * A held name.
+     * The pause of one name.
      *
-     * @param kind why
-     * @param probe the row that is to find out whether a broken name works again
-     * @param probeDue whether it is time for the next one
+     * @param probe the row that tests whether a broken name works again
+     * @param probeDue whether it is time for the next probe
      */
     public record Held(HoldKind kind, @Nullable UUID probe, boolean probeDue) {}
 
-    /** All held names; {@link RoutePattern#ALL} among them holds a subscription whole. */
+    /** All paused names. {@link RoutePattern#ALL} among them pauses a whole subscription. */
     public Map<String, Held> all(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(all)) {
-            statement.setString(1, subscription);
-            return held(statement);
-        }
+        return read(connection, "held_names(?)", channel);
     }
 
-    /** One name, if it is held, by itself or with all others. */
+    /** The pause of a name, or of its whole subscription. */
     public Optional<Held> of(Connection connection, String name) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(one)) {
-            statement.setString(1, subscription);
-            statement.setString(2, name);
-            statement.setString(3, RoutePattern.ALL);
-            Map<String, Held> names = held(statement);
-            return Optional.ofNullable(isWhole(names) ? names.get(RoutePattern.ALL) : names.get(name));
-        }
+        Map<String, Held> names =
+                read(connection, "held_names(?) WHERE name IN (?,?)", channel, name, RoutePattern.ALL);
+        return Optional.ofNullable(names.get(isWhole(names) ? RoutePattern.ALL : name));
     }
 
-    /** Whether the rows of a name are held by one of these. */
+    /** Whether one of these pauses applies to a name. */
     public boolean isAmong(Map<String, Held> names, String name) {
         return names.containsKey(name) || isWhole(names);
     }
 
-    /** Whether a subscription is held whole. Commands are not: one could be called like that. */
+    /** Whether the whole subscription is paused. For commands the pattern is an ordinary name. */
     public boolean isWhole(Map<String, Held> names) {
-        return !subscription.equals(Topics.COMMANDS) && names.containsKey(RoutePattern.ALL);
+        return !channel.equals(Topics.COMMANDS) && names.containsKey(RoutePattern.ALL);
     }
 
     /**
-     * Holds a name; nothing happens if it is held already.
+     * Pauses a name. Returns false, and changes nothing, if it is paused already.
      *
-     * @param note why, for operators
-     * @param probeAfter of a broken name
-     * @return whether it was not held before
+     * @param note the reason, for operators
+     * @param probeAfter set for a broken name
      */
     public boolean hold(Connection connection, String name, HoldKind kind, String note, @Nullable Duration probeAfter)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(hold)) {
-            statement.setString(1, subscription);
-            statement.setString(2, name);
-            statement.setString(3, kind.text());
-            statement.setString(4, BY);
-            statement.setString(5, note);
-            if (probeAfter == null) {
-                statement.setNull(6, Types.BIGINT);
-            } else {
-                statement.setLong(6, probeAfter.toMillis());
-            }
-            return isTrue(statement);
-        }
+        Long probeMillis = probeAfter == null ? null : probeAfter.toMillis();
+        return Sql.isTrue(
+                connection, select + "hold_name(?,?,?,'executor',?,?)", channel, name, kind.text(), note, probeMillis);
     }
 
-    /** Lets a name go if this is why it is held; says whether it was. */
+    /** Resumes a name if its pause is of this kind. Returns whether it was. */
     public boolean release(Connection connection, String name, HoldKind kind) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(release)) {
-            statement.setString(1, subscription);
-            statement.setString(2, name);
-            statement.setString(3, kind.text());
-            return isTrue(statement);
-        }
+        return Sql.isTrue(connection, select + "release_name(?,?,?)", channel, name, kind.text());
     }
 
-    /** Wakes up to so many rows whose names are held no more. How many it woke. */
-    public int wake(Connection connection, int most) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(wake)) {
-            statement.setString(1, subscription);
-            statement.setInt(2, most);
-            try (ResultSet rows = statement.executeQuery()) {
-                rows.next();
-                return rows.getInt(1);
-            }
-        }
+    /** Wakes rows of resumed names, and returns their number. */
+    public int wake(Connection connection, int limit) throws SQLException {
+        return Sql.one(connection, select + "wake_held(?,?)", row -> row.getInt(1), channel, limit);
     }
 
     /**
-     * Wakes the next held row of a broken name that heads its key, if it is time: the first one behind the last probe, else the oldest. There is no
-     * other one before the lease is over.
+     * Wakes one row of a broken name if a probe is due: the next head of a key after the last probe, else the oldest. No other probe follows
+     * during the lease.
      */
     public Optional<UUID> probe(Connection connection, String name, Duration lease) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(probe)) {
-            statement.setString(1, subscription);
-            statement.setString(2, name);
-            statement.setLong(3, lease.toMillis());
-            try (ResultSet rows = statement.executeQuery()) {
-                rows.next();
-                return Optional.ofNullable(rows.getObject(1, UUID.class));
-            }
-        }
+        String sql = select + "probe_held(?,?,?) AS id WHERE id IS NOT NULL";
+        return Sql.first(connection, sql, row -> row.getObject(1, UUID.class), channel, name, lease.toMillis());
     }
 
-    /** The probe did not go well; the next one comes after a while. */
+    /** Schedules the next probe after one has failed. */
     public void putOffProbe(Connection connection, String name, Duration after) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(putOff)) {
-            statement.setString(1, subscription);
-            statement.setString(2, name);
-            statement.setLong(3, after.toMillis());
-            statement.execute();
-        }
+        Sql.run(connection, select + "put_off_probe(?,?,?)", channel, name, after.toMillis());
     }
 
-    private static boolean isTrue(PreparedStatement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery()) {
-            return rows.next() && rows.getBoolean(1);
-        }
+    private Map<String, Held> read(Connection connection, String from, Object... parameters) throws SQLException {
+        return Sql.list(connection, select + from, HoldTable::readPause, parameters).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
-    private static Map<String, Held> held(PreparedStatement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery()) {
-            Map<String, Held> names = new HashMap<>();
-            while (rows.next()) {
-                names.put(rows.getString("name"), held(rows));
-            }
-            return names;
-        }
-    }
-
-    private static Held held(ResultSet row) throws SQLException {
-        return new Held(
-                HoldKind.of(row.getString("kind")), row.getObject("probe", UUID.class), row.getBoolean("probe_due"));
+    private static Map.Entry<String, Held> readPause(ResultSet row) throws SQLException {
+        HoldKind kind = HoldKind.of(row.getString("kind"));
+        return Map.entry(
+                row.getString("name"), new Held(kind, row.getObject("probe", UUID.class), row.getBoolean("probe_due")));
     }
 }

@@ -3,21 +3,45 @@ package io.tailrace.executor.claim;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What an executor needs of the database of its rows: the functions of its schema version, the right to use them, sight of every row, and time; and a server that
  * writes, and has disk space and locks left. Immutable.
  */
-final class Needs {
+record Needs(List<String> rights, List<String> functions, String ifOld, String ifHidden) {
+
+    static final Needs COMMANDS = new Needs(
+            List.of("SELECT", "UPDATE"),
+            List.of(
+                    "claim_command(uuid,text,text,bigint,integer,bigint,boolean,integer)",
+                    "renew_external(uuid,integer,uuid,bigint)",
+                    "wake_held(integer)"),
+            "",
+            "they would be taken for lost");
+
+    static final Needs DELIVERIES = new Needs(
+            List.of("SELECT", "INSERT", "UPDATE"),
+            List.of(
+                    "claim_delivery(text,uuid,text,text,bigint,integer,boolean,boolean,bigint,integer)",
+                    "stamp_delivery_held(text,uuid,integer,bigint,bigint,text,text)",
+                    "wake_held_events(text,integer)"),
+            "; the inbox alone is not enough for a subscription",
+            "events would be handled again");
+
+    private static final List<String> PAUSE_FUNCTIONS = List.of(
+            "held_names(text)",
+            "hold_name(text,text,text,text,text,bigint)",
+            "release_name(text,text,text)",
+            "wake_held(text,integer)",
+            "probe_held(text,text,bigint)",
+            "put_off_probe(text,text,bigint)");
 
     /**
      * What would keep a claim from working, or worse, from seeing its row. A transaction_timeout is the one limit that a transaction
@@ -48,103 +72,48 @@ final class Needs {
                 (SELECT count(pg_try_advisory_xact_lock_shared(1952541036, n))
                     FROM generate_series(1, current_setting('max_locks_per_transaction')::integer) AS n)""";
 
-    private final String table;
-    private final String schema;
-    private final List<String> rights;
-    private final List<String> functions;
-    private final int limitMillis;
-    private final String ifOld;
-    private final String ifHidden;
-
-    private Needs(
-            TableNames names,
-            String table,
-            List<String> rights,
-            List<String> functions,
-            int limitMillis,
-            String ifOld,
-            String ifHidden) {
-        this.table = table;
-        this.schema = TableNames.quoted(names.schema());
-        this.rights = rights;
-        this.functions = functions;
-        this.limitMillis = limitMillis;
-        this.ifOld = ifOld;
-        this.ifHidden = ifHidden;
-    }
-
-    /** @param functions of the claim, with their arguments; the newest is missing when the schema is older */
-    static Needs ofCommands(TableNames names, int limitMillis, Stream<String> functions) {
-        return new Needs(
-                names,
-                names.qualified(names.internalCommand()),
-                List.of("SELECT", "UPDATE"),
-                Stream.concat(functions, HoldTable.functions(names, "wake_held(integer)"))
-                        .toList(),
-                limitMillis,
-                "",
-                "they would be taken for lost");
-    }
-
-    /** @param functions as for commands */
-    static Needs ofDeliveries(TableNames names, int limitMillis, Stream<String> functions) {
-        return new Needs(
-                names,
-                names.qualified("delivery"),
-                List.of("SELECT", "INSERT", "UPDATE"),
-                Stream.concat(functions, HoldTable.functions(names, "wake_held_events(text,integer)"))
-                        .toList(),
-                limitMillis,
-                "; the inbox alone is not enough for a subscription",
-                "events would be handled again");
-    }
-
     /**
-     * What is not as it should be, each with its fix.
+     * The unmet requirements, each with its fix.
      *
-     * @throws SQLException also when the server answers and cannot work for now: it is read-only, or out of disk space or locks
+     * @throws SQLException also when the server is read-only, or out of disk space or locks
      */
-    List<String> unmet(Connection connection) throws SQLException {
-        List<String> problems = askedFor(connection);
+    List<String> unmet(Connection connection, RowTable rows) throws SQLException {
+        String schema = TableNames.quoted(rows.names.schema());
+        List<String> all =
+                Stream.concat(functions.stream(), PAUSE_FUNCTIONS.stream()).toList();
+        List<String> problems = Sql.one(
+                connection,
+                QUESTION,
+                row -> describe(row, schema, rows.table, rows.limitMillis),
+                rows.table,
+                connection.createArrayOf("text", rights.toArray()),
+                Sql.array(connection, "text", all, function -> schema + "." + function));
         requireWorking(connection);
         return problems;
     }
 
     private static void requireWorking(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            try (ResultSet row = statement.executeQuery(IS_READ_ONLY)) {
-                row.next();
-                if (row.getBoolean(1)) {
-                    throw new SQLException(
-                            "it is read-only: a standby, or default_transaction_read_only is on", READ_ONLY);
-                }
+        try {
+            if (Sql.isTrue(connection, IS_READ_ONLY)) {
+                throw new SQLException("it is read-only: a standby, or default_transaction_read_only is on", READ_ONLY);
             }
-            statement.execute(LITTLE_MEMORY);
-            statement.execute(DISK_AND_LOCKS);
+            Sql.run(connection, LITTLE_MEMORY);
+            Sql.run(connection, DISK_AND_LOCKS);
         } catch (SQLException error) {
-            // A limit of the role's own says nothing of the server.
+            // A limit of the role says nothing about the server.
             if (SqlStates.kindOf(error.getSQLState()).orElse(FailureKind.PASSING) == FailureKind.PASSING) {
                 throw error;
             }
         }
     }
 
-    private List<String> askedFor(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(QUESTION)) {
-            statement.setString(1, table);
-            statement.setArray(2, connection.createArrayOf("text", rights.toArray()));
-            statement.setArray(3, connection.createArrayOf("text", functions.toArray()));
-            try (ResultSet row = statement.executeQuery()) {
-                row.next();
-                return unmet(row.getLong(1), row.getString(2), row.getBoolean(3), row.getBoolean(4), row.getString(5));
-            }
-        }
-    }
-
-    private List<String> unmet(
-            long transactionTimeout, @Nullable String missing, boolean hidden, boolean mayWork, String role) {
+    private List<String> describe(ResultSet row, String schema, String table, int limitMillis) throws SQLException {
+        long transactionTimeout = row.getLong(1);
+        String missing = row.getString(2);
+        boolean hidden = row.getBoolean(3);
+        boolean mayWork = row.getBoolean(4);
         List<String> problems = new ArrayList<>();
-        String who = TableNames.quoted(role);
+        String who = TableNames.quoted(row.getString(5));
         if (transactionTimeout > 0 && transactionTimeout < limitMillis) {
             problems.add(
                     ("the server ends every transaction after %d ms (transaction_timeout), a handler and its stamp may take %d ms:"

@@ -4,17 +4,17 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,20 +66,13 @@ public final class OutboxTable {
     /** One whose id two rows have is left out: they are two events. */
     private static Map<UUID, Found> read(Connection connection, String select, Collection<UUID> ids)
             throws SQLException {
-        Map<UUID, Found> found = new HashMap<>();
-        Map<UUID, Integer> rowsOf = new HashMap<>();
-        try (PreparedStatement statement = connection.prepareStatement(select)) {
-            statement.setArray(1, connection.createArrayOf("uuid", ids.toArray()));
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    Found event = event(rows);
-                    found.put(event.id(), event);
-                    rowsOf.merge(event.id(), 1, Integer::sum);
-                }
-            }
-        }
-        found.keySet().removeIf(id -> rowsOf.getOrDefault(id, 0) > 1);
-        return found;
+        return Sql.list(connection, select, OutboxTable::event, connection.createArrayOf("uuid", ids.toArray()))
+                .stream()
+                .collect(Collectors.groupingBy(Found::id))
+                .values()
+                .stream()
+                .filter(rows -> rows.size() == 1)
+                .collect(Collectors.toMap(rows -> rows.get(0).id(), rows -> rows.get(0)));
     }
 
     private static Found event(ResultSet row) throws SQLException {

@@ -1,137 +1,305 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one subscription: commands in their own table, or what stands of events in the inbox. Every method runs in the transaction
- * of the connection it is given and never ends it.
+ * Claims and stamps the rows of one channel: commands, or the inbox rows of a subscription. Every method runs in the transaction of its
+ * connection, and only {@link #completeAndCommit} ends it. The SQL functions document their locks. Immutable.
+ *
+ * <p>Statements that need no answer between them are sent in one round trip. Each keeps its own snapshot, and the server stops at the first
+ * error.
  */
-public interface RowTable {
+public abstract sealed class RowTable permits CommandTable, DeliveryTable {
 
-    /** Reasons why this database cannot be worked on as it is, each with its fix; empty when it can. */
-    List<String> problems(Connection connection) throws SQLException;
+    /** One name for all rows, so that the server parses the claim once. */
+    static final String SAVEPOINT = "SAVEPOINT tailrace_claimed";
 
     /**
-     * Takes the row for this transaction, or says why not, and sets the savepoint that {@link #takeBack} goes back to. One round trip for
-     * all of it.
+     * Precedes every stamp. A row that the transaction locks and a subtransaction updates gets a MultiXact. Its old index entries are
+     * then never marked dead, and each order check visits all rows completed since the last VACUUM.
      */
-    Claim claim(Connection connection, ClaimRequest request) throws SQLException;
+    private static final String RELEASE = "RELEASE " + SAVEPOINT;
 
-    /** Stamps the row done. False when the claim is no longer this transaction's: then it must be rolled back. */
-    boolean complete(Connection connection, Claim claimed) throws SQLException;
+    /** PostgreSQL quotes this text in its error, in every language. */
+    private static final String CLAIM_LOST = "tailrace: the claim is lost";
+
+    private static final String NO_SAVEPOINT = "3B001";
+
+    /** Turns false into an error, so that the server does not reach the COMMIT. The timestamp prevents constant folding. */
+    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT CASE WHEN %s THEN true ELSE ('" + CLAIM_LOST
+            + " at ' || clock_timestamp())::boolean END; COMMIT";
+
+    private static final String REFUND = """
+            UPDATE %1$s c
+               SET status = 'PENDING', attempts = ?, reason = ?, last_error = ?, not_before = to_timestamp(?::bigint / 1000.0),
+                   first_failed_at = to_timestamp(?::bigint / 1000.0), failed_at = to_timestamp(?::bigint / 1000.0)
+             WHERE c.ctid = (SELECT t.ctid FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %1$s t
+                              WHERE %2$s AND t.turn = ? AND t.status IN ('PENDING', 'DEAD') AND t.last_error LIKE 'WorkerDied%%'
+                                FOR UPDATE OF t SKIP LOCKED)""";
+
+    private static final String HALTS =
+            "SELECT t.halts FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %s t WHERE %s";
+
+    /** A claim never waits, so {@code pg_blocking_pids} cannot tell. Finds the advisory locks of key and row, and the row lock. */
+    private static final String LOCK_HOLDERS = """
+            SELECT coalesce(string_agg(DISTINCT 'pid ' || l.pid || coalesce(' ' || nullif(a.application_name, ''), '')
+                                       || coalesce(' since ' || date_trunc('second', a.xact_start), ''), ', '), '')
+              FROM (SELECT ?::text AS subscription, ?::uuid AS id, ?::text AS source, ?::text AS ordering_key) q
+             CROSS JOIN pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid
+             WHERE l.granted AND l.pid <> pg_backend_pid()
+               AND coalesce(a.xact_start < clock_timestamp() - ? * interval '1 ms', true)
+               AND (l.locktype = 'advisory' AND l.objsubid = 1
+                    AND l.database = (SELECT d.oid FROM pg_database d WHERE d.datname = current_database())
+                    AND ((l.classid::bigint << 32) | l.objid::bigint)
+                        IN (%3$s(q.subscription, q.source, q.ordering_key), %3$s(q.subscription, q.id))
+                    OR l.locktype = 'transactionid' AND l.transactionid = (SELECT t.xmax FROM %1$s t WHERE %2$s))""";
+
+    final TableNames names;
+    final String channel;
+    final String table;
+    final int limitMillis;
+    private final String rowCondition;
+    private final String complete;
+    private final String completeAndCommit;
 
     /**
-     * Stamps the row done and commits, in one round trip: the server does not come to the commit when the claim is no longer this
-     * transaction's. False then, and the transaction must be rolled back.
+     * @param rowCondition selects the row {@code t} by {@code q.id} and {@code q.subscription}
+     * @param completion the call of the function that completes a row
+     * @param limit the server ends a claim's transaction after this time
+     */
+    RowTable(TableNames names, String channel, String table, String rowCondition, String completion, Duration limit) {
+        this.names = names;
+        this.channel = channel;
+        this.table = names.qualified(table);
+        this.limitMillis = Math.toIntExact(limit.toMillis());
+        this.rowCondition = rowCondition;
+        this.complete = "SELECT " + completion;
+        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
+    }
+
+    /** Why the executor cannot work on this database, each reason with its fix; empty when it can. */
+    public abstract List<String> problems(Connection connection) throws SQLException;
+
+    /** Locks the row and its key, or says why not. Also sets the savepoint for {@link #takeBack}. */
+    public abstract Claim claim(Connection connection, ClaimRequest request) throws SQLException;
+
+    /** Stamps the row as completed. If this returns false the claim is lost, and the caller must roll back. */
+    public boolean complete(Connection connection, Claim claim) throws SQLException {
+        return Sql.isTrue(connection, complete, completionParameters(claim));
+    }
+
+    /**
+     * Like {@link #complete}, and commits in the same round trip.
      *
-     * @param lazily does not wait for the disk, where a later commit that waits takes this one too; only if {@link #commitsLazily}
+     * @param async do not wait for the WAL flush; allowed only if {@link #commitsLazily}
      */
-    boolean completeAndCommit(Connection connection, Claim claimed, boolean lazily) throws SQLException;
+    public boolean completeAndCommit(Connection connection, Claim claim, boolean async) throws SQLException {
+        if (async && !commitsLazily()) {
+            throw new IllegalArgumentException("an application that finds a delivery done acts on it at once");
+        }
+        String sql = async ? "SET LOCAL synchronous_commit TO off; " + completeAndCommit : completeAndCommit;
+        return runUnlessClaimLost(connection, sql, completionParameters(claim));
+    }
 
-    /**
-     * Whether a row may be found done whose commit is not on the disk yet. Whoever finds it so and lets something pass for it must commit
-     * first, with the lock of the row, and wait for that.
-     */
-    boolean commitsLazily();
+    abstract Object[] completionParameters(Claim claim);
 
-    /**
-     * Locks a row that is done, and its key not; waits for whoever looks at it. False when it is not done.
-     *
-     * @throws IllegalStateException unless {@link #commitsLazily}
-     */
-    default boolean lockDone(Connection connection, ClaimRequest request) throws SQLException {
-        throw new IllegalStateException("what is done is on the disk: " + request.id());
+    /** Whether a completed row may not be flushed yet. A worker that finds one must commit its row lock before the offset advances. */
+    public abstract boolean commitsLazily();
+
+    /** Locks a completed or cancelled row, but not its key. Returns false for any other row. */
+    public boolean lockDone(Connection connection, ClaimRequest request) throws SQLException {
+        throw new IllegalStateException("only commands commit asynchronously");
+    }
+
+    /** Releases the claim's savepoint. If this returns false the claim is lost, and the caller must roll back. */
+    public boolean release(Connection connection) throws SQLException {
+        return runUnlessClaimLost(connection, RELEASE);
+    }
+
+    /** Rolls back the handler's writes and keeps the claim's locks. Works once for each claim. */
+    public void takeBack(Connection connection) throws SQLException {
+        Sql.run(connection, "ROLLBACK TO " + SAVEPOINT + "; " + RELEASE);
     }
 
     /**
-     * What was written since the claim can only be taken back with the claim from now on; the row is stamped for less. False when the
-     * claim is lost: then the transaction must be rolled back.
-     */
-    default boolean release(Connection connection) throws SQLException {
-        return RoundTrips.release(connection);
-    }
-
-    /** Takes back what was written since the claim, once; the locks of the claim stay. */
-    default void takeBack(Connection connection) throws SQLException {
-        RoundTrips.takeBack(connection);
-    }
-
-    /**
-     * Stamps that the row waits.
+     * Stamps the row as waiting.
      *
      * @param used attempts that this run used, 0 or 1
-     * @param until when it is due again
-     * @param error for {@code last_error}; absent keeps the one before
-     * @return empty when the claim is no longer this transaction's
+     * @param error for {@code last_error}; null keeps the previous one
+     * @return empty when the claim is lost
      */
-    Optional<Stamp> waiting(Connection connection, Claim claimed, int used, Until until, @Nullable String error)
-            throws SQLException;
+    public abstract Optional<Stamp> waiting(
+            Connection connection, Claim claim, int used, Until until, @Nullable String error) throws SQLException;
 
-    /** Stamps that the row waits for its name, for as long as that is held; otherwise as {@link #waiting}. */
-    Optional<Stamp> held(Connection connection, Claim claimed, String name, @Nullable String error) throws SQLException;
+    /** Stamps the row as waiting until its paused name is resumed; otherwise like {@link #waiting}. */
+    public abstract Optional<Stamp> held(Connection connection, Claim claim, String name, @Nullable String error)
+            throws SQLException;
 
     /**
-     * Stamps the row dead; otherwise as {@link #waiting}.
+     * Stamps the row as dead; otherwise like {@link #waiting}.
      *
-     * @param halts whether its key is to stop there, if it has one: nothing that stands behind it is claimed until an operator has acted
+     * @param stopsKey later rows of its key wait for an operator
      */
-    Optional<Stamp> dead(
-            Connection connection, Claim claimed, int used, Reason reason, @Nullable String error, boolean halts)
+    public abstract Optional<Stamp> dead(
+            Connection connection, Claim claim, int used, Reason reason, @Nullable String error, boolean stopsKey)
             throws SQLException;
 
-    /** Stamps the row dead; its key goes on. */
-    default Optional<Stamp> dead(Connection connection, Claim claimed, int used, Reason reason, @Nullable String error)
-            throws SQLException {
-        return dead(connection, claimed, used, reason, error, false);
+    /**
+     * Stamps queued rows as blocked by a waiting row of their key. The transaction must hold the key's lock.
+     *
+     * @param after packed place of the waiting row; only later rows are stamped
+     * @return the stamped rows; the others must be claimed one by one
+     */
+    public abstract List<Stamp> behind(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
+            throws SQLException;
+
+    /** Records that Kafka has acknowledged the dead letters of these rows at these revisions. */
+    public abstract void announced(Connection connection, List<UUID> ids, List<Integer> revisions) throws SQLException;
+
+    /** Whether a dead row stops its key. */
+    public boolean halts(Connection connection, ClaimRequest request) throws SQLException {
+        return Sql.isTrue(connection, HALTS.formatted(table, rowCondition), channel, request.id());
     }
 
-    /** Whether a key stops at a row that the caller has claimed and found dead. */
-    boolean halts(Connection connection, ClaimRequest request) throws SQLException;
-
     /**
-     * Takes back a failure that was stamped before a run, in the transaction of that run: if it does not commit, the failure stands. Changes nothing
-     * if the row has another turn by now, or somebody has it.
+     * Removes a provisional failure that was stamped before a run. Does nothing if the row is locked or has another revision.
      *
-     * @param request with the turn of the stamp
-     * @param before what stood on the row before it; turn and place stay what they are
+     * @param request with the revision of the provisional stamp
+     * @param before the row's state before that stamp; revision and place are not restored
      */
-    void acquit(Connection connection, ClaimRequest request, CommandRow.Progress before) throws SQLException;
+    public void acquit(Connection connection, ClaimRequest request, CommandRow.Progress before) throws SQLException {
+        Sql.run(
+                connection,
+                REFUND.formatted(table, rowCondition),
+                before.attempts(),
+                before.reason(),
+                before.error(),
+                before.notBeforeMillis(),
+                before.firstFailedMillis(),
+                before.failedMillis(),
+                channel,
+                request.id(),
+                request.turn());
+    }
 
-    /**
-     * Stamps rows of a key that are queued behind a row which waits; the caller's transaction holds the key.
-     *
-     * @param orderingKey of all of them
-     * @param after packed place of the row that waits; only what stands behind it is stamped
-     * @return those that were stamped; the others are to be claimed one by one
-     */
-    List<Stamp> behind(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
-            throws SQLException;
-
-    /**
-     * What is done with rows that external handlers have.
-     *
-     * @throws IllegalStateException if these rows are never handed out
-     */
-    default ExternalTable external() {
+    /** The leases of external handlers. */
+    public ExternalTable external() {
         throw new IllegalStateException("only commands have external handlers");
     }
 
     /**
-     * Sessions that keep a row from being claimed, for people; empty when there are none.
+     * Describes the sessions that lock a row or its key; empty when there are none.
      *
-     * @param olderThan leaves out those whose transactions are younger: other workers
+     * @param olderThan leaves out younger transactions, which belong to other workers
      */
-    default String sessionsWith(Connection connection, ClaimRequest request, Duration olderThan) throws SQLException {
-        return "";
+    public String sessionsWith(Connection connection, ClaimRequest request, Duration olderThan) throws SQLException {
+        return Sql.one(
+                connection,
+                LOCK_HOLDERS.formatted(table, rowCondition, names.qualified("lock_key")),
+                row -> row.getString(1),
+                channel,
+                request.id(),
+                request.source(),
+                request.orderingKey(),
+                olderThan.toMillis());
     }
 
-    /** Notes that the dead letters of these rows, dead at these turns, are on their way. */
-    void announced(Connection connection, List<UUID> ids, List<Integer> turns) throws SQLException;
+    /** The query that calls a function of the schema. */
+    final String select(String function, int parameters) {
+        return "SELECT * FROM " + names.qualified(function) + "(?" + ",?".repeat(parameters - 1) + ")";
+    }
+
+    /** Calls a stamp function with the row's identity, the claim's fence and the values. */
+    final Optional<Stamp> stamp(
+            Connection connection, String function, List<Object> identity, Claim claim, Object... values)
+            throws SQLException {
+        ClaimRequest request = claim.request();
+        List<Object> parameters = new ArrayList<>(identity);
+        Collections.addAll(
+                parameters, request.turn(), claim.xid(), request.place().packed());
+        Collections.addAll(parameters, values);
+        return Sql.first(
+                connection,
+                select(function, parameters.size()),
+                row -> readStamp(row, request.id(), row.getLong("wait_ms"), Sql.nullableLong(row, "not_before_ms")),
+                parameters.toArray());
+    }
+
+    final List<Stamp> stampBlocked(Connection connection, String function, Object... parameters) throws SQLException {
+        return Sql.list(
+                connection,
+                select(function, parameters.length),
+                row -> readStamp(row, row.getObject("id", UUID.class), 0, null),
+                parameters);
+    }
+
+    private static Stamp readStamp(ResultSet row, UUID id, long waitMillis, @Nullable Long notBeforeMillis)
+            throws SQLException {
+        return new Stamp(
+                id,
+                row.getInt("turn"),
+                row.getInt("attempts"),
+                Place.unpacked(row.getLong("place")),
+                waitMillis,
+                notBeforeMillis,
+                Sql.nullableLong(row, "first_failed_ms"),
+                Sql.nullableLong(row, "failed_ms"));
+    }
+
+    static Claim readClaim(
+            ResultSet row, ClaimRequest request, @Nullable String detail, Sql.RowMapper<CommandRow> content)
+            throws SQLException {
+        return new Claim(
+                request,
+                Claim.Verdict.valueOf(row.getString("verdict")),
+                row.getString("row_status") == null ? null : content.map(row),
+                row.getLong("wait_ms"),
+                row.getObject("met", UUID.class),
+                detail == null ? "" : detail,
+                row.getLong("claim_xid"));
+    }
+
+    static CommandRow.Progress readProgress(ResultSet row, @Nullable Long maxAttempts) throws SQLException {
+        Long place = Sql.nullableLong(row, "row_place");
+        return new CommandRow.Progress(
+                row.getString("row_status"),
+                row.getInt("row_turn"),
+                row.getInt("row_attempts"),
+                maxAttempts == null ? OptionalInt.empty() : OptionalInt.of(Math.toIntExact(maxAttempts)),
+                place == null ? null : Place.unpacked(place),
+                Sql.nullableLong(row, "row_not_before_ms"),
+                Sql.nullableLong(row, "row_first_failed_ms"),
+                Sql.nullableLong(row, "row_failed_ms"),
+                row.getString("row_reason"),
+                row.getString("row_error"));
+    }
+
+    /** A handler that ended the transaction has also removed the savepoint. */
+    private static boolean runUnlessClaimLost(Connection connection, String sql, Object... parameters)
+            throws SQLException {
+        try {
+            Sql.run(connection, sql, parameters);
+            return true;
+        } catch (SQLException error) {
+            if (NO_SAVEPOINT.equals(error.getSQLState())
+                    || String.valueOf(error.getMessage()).contains(CLAIM_LOST)) {
+                return false;
+            }
+            throw error;
+        }
+    }
 }

@@ -3,12 +3,10 @@ package io.tailrace.executor.claim;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.postgres.Sql;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -75,9 +73,7 @@ public final class ScrubTable {
 
     /** In this transaction a row that somebody else has locked is waited for only briefly. */
     public static void waitBriefly(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(LIMIT);
-        }
+        Sql.run(connection, LIMIT);
     }
 
     /**
@@ -115,48 +111,24 @@ public final class ScrubTable {
 
     /** Whether the row is not here, or not done, because that transaction is still in progress for others: ask again later. */
     public boolean isUnseen(Connection connection, UUID id, long xid) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(unseen)) {
-            statement.setObject(1, id);
-            statement.setLong(2, xid);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
+        return Sql.isTrue(connection, unseen, id, xid);
     }
 
     private Optional<Columns> read(Connection connection, UUID id, @Nullable String name, @Nullable String key)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(read)) {
-            statement.setObject(1, id);
-            statement.setString(2, name);
-            statement.setString(3, key);
-            try (ResultSet row = statement.executeQuery()) {
-                if (!row.next()) {
-                    return Optional.empty();
-                }
-                if (row.getBoolean(5)) {
-                    try (Statement repair = connection.createStatement()) {
-                        repair.execute(setIdentity);
-                    }
-                }
-                return Optional.of(
-                        new Columns(row.getString(1), bytes(row.getBytes(2)), row.getString(3), row.getString(4)));
+        Sql.RowMapper<Columns> columns = row -> {
+            if (row.getBoolean(5)) {
+                Sql.run(connection, setIdentity);
             }
-        }
+            return new Columns(row.getString(1), bytes(row.getBytes(2)), row.getString(3), row.getString(4));
+        };
+        return Sql.first(connection, read, columns, id, Sql.text(name), Sql.text(key));
     }
 
     private void write(Connection connection, UUID id, Columns columns) throws SQLException {
         Bytes binary = columns.binary();
-        try (PreparedStatement statement = connection.prepareStatement(write)) {
-            statement.setString(1, columns.json());
-            statement.setBytes(2, binary == null ? null : binary.array());
-            statement.setString(3, columns.headers());
-            statement.setObject(4, id);
-            statement.executeUpdate();
-        }
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(SPEAK_NOW);
-        }
+        Sql.run(connection, write, columns.json(), binary == null ? null : binary.array(), columns.headers(), id);
+        Sql.run(connection, SPEAK_NOW);
     }
 
     private static @Nullable Bytes bytes(byte @Nullable [] array) {

@@ -177,7 +177,8 @@ class ClaimTest {
             assertThat(table.complete(connection, old)).isFalse();
             assertThat(table.waiting(connection, old, 1, Until.after(Duration.ZERO), null))
                     .isEmpty();
-            assertThat(table.dead(connection, old, 1, Reason.REJECTED, null)).isEmpty();
+            assertThat(table.dead(connection, old, 1, Reason.REJECTED, null, false))
+                    .isEmpty();
         }
     }
 

@@ -84,7 +84,7 @@ class DeliveryTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 1, 0, false));
-            assertThat(table.dead(connection, claim, 1, Reason.RETRIES_EXHAUSTED, "WorkerDied: worker died"))
+            assertThat(table.dead(connection, claim, 1, Reason.RETRIES_EXHAUSTED, "WorkerDied: worker died", false))
                     .isPresent();
             connection.commit();
             ClaimRequest next = request(id, "k", 1, 1, false);
@@ -233,8 +233,8 @@ class DeliveryTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claimed = table.claim(connection, request(id, "k", 5, 0, false));
-            Stamp dead =
-                    table.dead(connection, claimed, 1, Reason.REJECTED, "E: x").orElseThrow();
+            Stamp dead = table.dead(connection, claimed, 1, Reason.REJECTED, "E: x", false)
+                    .orElseThrow();
             connection.commit();
             assertThat(claim(connection, id, "k", 5, 0)).isEqualTo(Verdict.REPEAT);
             table.announced(connection, List.of(id), List.of(dead.turn()));

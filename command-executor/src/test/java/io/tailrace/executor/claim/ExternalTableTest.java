@@ -129,7 +129,7 @@ class ExternalTableTest {
             connection.rollback();
             Claim claimed = handOut(connection, id, 1);
             // Its transaction has ended, and only the way back opens another one for stamps.
-            assertThat(table.dead(connection, claimed, 1, Reason.REJECTED, null))
+            assertThat(table.dead(connection, claimed, 1, Reason.REJECTED, null, false))
                     .isEmpty();
         }
     }
