@@ -2,31 +2,41 @@ package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.cli.config.ConfigRefused;
+import io.tailrace.cli.config.TextFile;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.cli.output.VerbFailed;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.Suggestion;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.operations.OperationFailed;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.proof.ProofStuck;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
-/** From what a verb threw to words and an exit code: expected ones in one line, bugs with their stack. */
-final class Failures implements IExecutionExceptionHandler {
+/** Turns wrong arguments and exceptions into a message and an exit code. Only bugs print a stack trace. */
+final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
 
     @Override
     public int handleExecutionException(Exception thrown, CommandLine line, ParseResult parsed) {
         PrintWriter err = line.getErr();
+        if (thrown instanceof UsageError) {
+            return usageError(line, String.valueOf(thrown.getMessage()));
+        }
         if (thrown instanceof StartRefused) {
             err.println("Refused: " + thrown.getMessage());
             return Exit.REFUSED;
@@ -62,26 +72,55 @@ final class Failures implements IExecutionExceptionHandler {
     /** A failure of this machine's files, disks or sockets. */
     private static Optional<String> ofMachine(Throwable cause) {
         if (cause instanceof FileSystemException file) {
-            return Optional.of(
-                    "Cannot use %s: %s. Correct that, or name another path.".formatted(file.getFile(), reason(file)));
+            return Optional.of("Cannot use %s: %s. Correct that, or name another path."
+                    .formatted(file.getFile(), TextFile.reason(file)));
         }
         boolean isOfMachine = cause instanceof InvalidPathException
                 || (cause instanceof IOException && !(cause instanceof JacksonException));
         return isOfMachine ? Optional.of("Input or output failed: " + cause) : Optional.empty();
     }
 
-    /** Java gives the common file errors no text but the path. */
-    static String reason(IOException failure) {
-        if (failure instanceof AccessDeniedException) {
-            return "permission denied for user " + System.getProperty("user.name");
+    @Override
+    public int handleParseException(ParameterException wrong, String[] arguments) {
+        CommandLine line = wrong.getCommandLine();
+
+        if (arguments.length == 0) {
+            line.usage(line.getErr());
+            return Exit.USAGE;
         }
-        if (failure instanceof NoSuchFileException) {
-            return "no such file or directory";
+        return usageError(line, message(wrong));
+    }
+
+    private static int usageError(CommandLine line, String message) {
+        line.getErr().println(message);
+        line.getErr()
+                .println("`%s --help` tells what there is."
+                        .formatted(line.getCommandSpec().qualifiedName()));
+        return Exit.USAGE;
+    }
+
+    private static String message(ParameterException wrong) {
+        CommandLine line = wrong.getCommandLine();
+        if (wrong instanceof UnmatchedArgumentException unmatched) {
+            String word = unmatched.getUnmatched().get(0);
+            if (unmatched.isUnknownOption()) {
+                return unknown("option", word, unmatched.getSuggestions());
+            }
+            if (!line.getSubcommands().isEmpty()) {
+                List<String> verbs = List.copyOf(line.getSubcommands().keySet());
+                return unknown("verb", word, Suggestion.of(word, verbs).stream().toList());
+            }
         }
-        if (failure instanceof FileAlreadyExistsException) {
-            return "it exists and is not a directory";
-        }
-        String reason = failure instanceof FileSystemException file ? file.getReason() : failure.getMessage();
-        return reason == null ? failure.getClass().getSimpleName() : reason;
+        String message = String.valueOf(wrong.getMessage());
+        // "Invalid value for positional parameter at index 0 (<id>): 'foo' is not a row id": the end says it all.
+        return message.startsWith("Invalid value for positional parameter")
+                        && wrong.getCause() instanceof CommandLine.TypeConversionException cause
+                ? String.valueOf(cause.getMessage())
+                : message;
+    }
+
+    private static String unknown(String kind, String word, List<String> similar) {
+        return "There is no %s '%s'.".formatted(kind, word)
+                + (similar.isEmpty() ? "" : " Did you mean '%s'?".formatted(String.join("' or '", similar)));
     }
 }

@@ -1,5 +1,25 @@
 package io.tailrace.cli;
 
+import io.tailrace.cli.config.LocaleCharset;
+import io.tailrace.cli.demo.DemoVerb;
+import io.tailrace.cli.dev.DevVerb;
+import io.tailrace.cli.output.Called;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Logging;
+import io.tailrace.cli.output.StandardOutput;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.verbs.CommandsVerbs;
+import io.tailrace.cli.verbs.ConfigVerbs;
+import io.tailrace.cli.verbs.DbVerbs;
+import io.tailrace.cli.verbs.DlqVerbs;
+import io.tailrace.cli.verbs.EngineVerbs;
+import io.tailrace.cli.verbs.ProveVerbs;
+import io.tailrace.cli.verbs.RoutesVerbs;
+import io.tailrace.cli.verbs.RunVerb;
+import io.tailrace.cli.verbs.StatusVerb;
+import io.tailrace.cli.verbs.SubscriptionsVerbs;
+import io.tailrace.cli.verbs.Verb;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
@@ -15,21 +35,20 @@ import picocli.CommandLine.IVersionProvider;
             "Carries what an application commits to PostgreSQL out to Kafka and back to handlers: exactly once and in order.",
             ""
         },
-        mixinStandardHelpOptions = true,
         versionProvider = Tailrace.Version.class,
         subcommands = {
             DemoVerb.class,
-            ProveVerb.class,
+            ProveVerbs.class,
             DevVerb.class,
             RunVerb.class,
-            DbVerb.class,
-            EngineVerb.class,
-            RoutesVerb.class,
-            DlqVerb.class,
-            CommandsVerb.class,
-            SubscriptionsVerb.class,
+            DbVerbs.class,
+            EngineVerbs.class,
+            RoutesVerbs.class,
+            DlqVerbs.class,
+            CommandsVerbs.class,
+            SubscriptionsVerbs.class,
             StatusVerb.class,
-            ConfigVerb.class,
+            ConfigVerbs.class,
             HelpCommand.class
         },
         exitCodeListHeading = "%nExit codes:%n",
@@ -51,16 +70,12 @@ import picocli.CommandLine.IVersionProvider;
             "",
             "Data goes to standard output, logs and progress to standard error."
         })
-final class Tailrace implements Runnable {
+final class Tailrace extends Verb {
 
     private static final int HELP_WIDTH = 120;
 
     /** Verbs whose log is wanted. */
     private static final Set<String> RUN_FOR_LONG = Set.of("run", "dev", "demo");
-
-    @CommandLine.Spec
-    @SuppressWarnings("NullAway.Init") // by picocli
-    private CommandLine.Model.CommandSpec spec;
 
     public static void main(String[] arguments) {
         // The digits and separators of some locales are not those that programs, SQL and scripts read.
@@ -75,7 +90,7 @@ final class Tailrace implements Runnable {
         line.setCommandName(Called.name());
         Called.putInto(line);
         return line.registerConverter(UUID.class, Tailrace::rowId)
-                .setParameterExceptionHandler(new Misuse())
+                .setParameterExceptionHandler(new Failures())
                 .setExecutionExceptionHandler(new Failures())
                 .setExecutionStrategy(Tailrace::execute)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -92,8 +107,7 @@ final class Tailrace implements Runnable {
 
     private static int execute(CommandLine.ParseResult parsed) {
         if (parsed.originalArgs().stream().anyMatch(LocaleCharset::isLossy)) {
-            throw new CommandLine.ParameterException(
-                    parsed.commandSpec().commandLine(), "an argument " + LocaleCharset.ADVICE);
+            throw new UsageError("an argument " + LocaleCharset.ADVICE);
         }
         boolean runsForLong = parsed.hasSubcommand()
                 && RUN_FOR_LONG.contains(parsed.subcommand().commandSpec().name());
@@ -104,8 +118,8 @@ final class Tailrace implements Runnable {
     }
 
     @Override
-    public void run() {
-        throw new CommandLine.ParameterException(spec.commandLine(), "say what to do");
+    public Integer call() {
+        throw new UsageError("say what to do");
     }
 
     /** From the manifest of the jar that runs. */

@@ -5,17 +5,17 @@ import java.io.StringWriter;
 import picocli.CommandLine;
 
 /** Command lines run in this JVM, their output caught. */
-final class CommandLines {
+public final class CommandLines {
 
     private CommandLines() {}
 
-    record Ran(int exit, String out, String err) {}
+    public record Ran(int exit, String out, String err) {}
 
-    static Ran tailrace(String... arguments) {
+    public static Ran tailrace(String... arguments) {
         return run(Tailrace.commandLine(), arguments);
     }
 
-    static Ran run(Object verb, String... arguments) {
+    public static Ran run(Object verb, String... arguments) {
         return run(new CommandLine(verb).setCaseInsensitiveEnumValuesAllowed(true), arguments);
     }
 

@@ -3,6 +3,8 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.runtime.Lifetime;
 import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
 import java.io.PrintWriter;

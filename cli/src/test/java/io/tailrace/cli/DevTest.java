@@ -3,7 +3,11 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.config.ConfigFile;
+import io.tailrace.cli.output.Exit;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.ReleasedSurface;
 import io.tailrace.testkit.TopicReader;
@@ -156,7 +160,8 @@ class DevTest {
     }
 
     private void execute(String sql) throws SQLException {
-        try (Connection connection = SourceConnection.open(config().source());
+        try (Connection connection =
+                        Sessions.of(config().source(), Purpose.SCHEMA).open();
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
@@ -170,7 +175,7 @@ class DevTest {
     }
 
     private TailraceConfig config() {
-        return ConfigOption.read(data.resolve("tailrace.yml"));
+        return ConfigFile.read(data.resolve("tailrace.yml"));
     }
 
     private ChildJvm dev() {

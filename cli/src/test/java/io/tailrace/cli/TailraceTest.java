@@ -3,6 +3,8 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.output.Exit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -184,8 +186,8 @@ class TailraceTest {
 
     @Test
     void listsInOptionsMayHoldBlanksAndCommasTooMany() {
-        assertThat(DeadLetterSelection.items(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
-        assertThat(DeadLetterSelection.items(" , ")).isEmpty();
+        assertThat(ConfigOption.items(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
+        assertThat(ConfigOption.items(" , ")).isEmpty();
     }
 
     private Path file(String text) throws IOException {

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Directories of embedded servers: kept ones are made if missing, temporary ones are removed with all they hold. */
-final class Directories {
+public final class Directories {
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
@@ -70,7 +70,7 @@ final class Directories {
     }
 
     /** Deletes a tree. A file that is gone already is no error: servers remove their own while they stop. */
-    static void delete(Path root) {
+    public static void delete(Path root) {
         if (!Files.exists(root)) {
             return;
         }

@@ -234,7 +234,7 @@ class ArchitectureTest {
     /** A part that reads a key which a running process takes up hears of its change; and whoever holds parts hands it on. */
     @Test
     void whoReadsAKeyThatIsReloadedHearsOfItsChange() {
-        Set<String> reloaded = CLASSES.get(ROOT + "cli.ConfigReload").getMethods().stream()
+        Set<String> reloaded = CLASSES.get(ROOT + "cli.runtime.ConfigReload").getMethods().stream()
                 .filter(method -> method.getName().equals("taken"))
                 .flatMap(method -> method.getMethodCallsFromSelf().stream())
                 .map(JavaAccess::getTarget)

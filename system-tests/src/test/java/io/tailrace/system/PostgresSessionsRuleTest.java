@@ -20,7 +20,7 @@ class PostgresSessionsRuleTest {
     void onlyThePostgresModuleOpensSessions() {
         noClasses()
                 .that()
-                .haveNameNotMatching("io.tailrace.cli.(demo\\..*|DevConfig)")
+                .haveNameNotMatching("io.tailrace.cli.(demo\\..*|dev.DevConfig)")
                 .should()
                 .accessTargetWhere(DescribedPredicate.<JavaAccess<?>>describe(
                         "it connects or reads credentials",

@@ -3,6 +3,7 @@ package io.tailrace.cli.demo;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
 import io.tailrace.cli.demo.Summary.Counted;
 import io.tailrace.cli.demo.Witness.Sighting;
+import io.tailrace.cli.runtime.Lifetime;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -25,7 +26,7 @@ import java.util.function.Predicate;
  * The whole main job, once: everything is started, the shop writes, what fails is retried, what is poisoned is parked, its causes are
  * mended, it is replayed; then it is counted from outside. Single use.
  */
-public final class Demo {
+final class Demo {
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(200);
     private static final int MOST_TOLD = 10;
@@ -33,7 +34,7 @@ public final class Demo {
     private final Story story = Story.DEMO;
     private final Clock clock;
     private final Consumer<String> progress;
-    private final Pause pause;
+    private final Lifetime lifetime;
     private final Duration patience;
     private long startedMs;
 
@@ -41,24 +42,17 @@ public final class Demo {
      * Makes one.
      *
      * @param progress told a line at each step
-     * @param pause waits between two looks; answers true when the demo is to be given up
      * @param patience for all of it
      */
-    public Demo(Clock clock, Consumer<String> progress, Pause pause, Duration patience) {
+    Demo(Clock clock, Consumer<String> progress, Lifetime lifetime, Duration patience) {
         this.clock = clock;
         this.progress = progress;
-        this.pause = pause;
+        this.lifetime = lifetime;
         this.patience = patience;
     }
 
-    /** Waits, unless somebody wants the end. */
-    public interface Pause {
-        /** Whether to give up. */
-        boolean isOver(Duration wait) throws InterruptedException;
-    }
-
     /** It did not come to its end; the message says what was waited for, and the lines what is known. */
-    public static final class Stuck extends Exception {
+    static final class Stuck extends Exception {
         private static final long serialVersionUID = 1L;
 
         Stuck(String message) {
@@ -70,18 +64,15 @@ public final class Demo {
     private record Look(Set<UUID> events, List<Sighting> sightings, List<Effect> effects, Set<UUID> commands) {}
 
     /** @throws Stuck when a step does not come to its end */
-    public Summary run() throws IOException, SQLException, InterruptedException, Stuck {
+    Summary run() throws IOException, SQLException, InterruptedException, Stuck {
         startedMs = clock.millis();
         tell("starting PostgreSQL and Kafka");
         try (DemoStack stack = DemoStack.start(clock)) {
             ShopDatabase database = new ShopDatabase(stack.config().source());
             database.create();
             tell("starting engine, router and executor");
-            stack.startParts();
-            await(
-                    "all parts to be ready",
-                    stack,
-                    () -> stack.parts().stream().allMatch(part -> part.health().isReady()));
+            stack.parts().start();
+            await("all parts to be ready", stack, stack.parts()::areReady);
             return play(stack, database);
         }
     }
@@ -108,7 +99,7 @@ public final class Demo {
                             tell("parked: %s, %s: %s", letter.name(), letter.reason(), letter.errorMessage()));
 
             tell("mending: a route for %s, the carrier switched on", Story.POINTS_GRANTED);
-            stack.restartRouterWithRoute("loyalty.*");
+            stack.addRoute("loyalty.*");
             database.switchOn(Story.CARRIER);
             long replayed = replay(deadLetters);
             tell("%d dead letters replayed", replayed);
@@ -210,7 +201,7 @@ public final class Demo {
             if (elapsedMs() > patience.toMillis()) {
                 throw new Stuck("waited in vain for " + what + diagnosis(stack));
             }
-            if (pause.isOver(LOOK_EVERY)) {
+            if (lifetime.isAskedToEnd(LOOK_EVERY)) {
                 throw new Stuck("given up while waiting for " + what);
             }
         }
@@ -218,7 +209,7 @@ public final class Demo {
 
     private String diagnosis(DemoStack stack) {
         List<String> lines = new ArrayList<>();
-        for (Part part : stack.parts()) {
+        for (Part part : stack.parts().all()) {
             lines.add(part.name() + ": " + part.health().state() + " "
                     + part.health().detail());
         }

@@ -10,17 +10,17 @@ import java.util.Map;
  * @param counts by name, in the order in which they are told
  * @param wrong what is not right, in words; empty when all is
  */
-public record Summary(Map<String, Number> counts, List<String> wrong) {
+record Summary(Map<String, Number> counts, List<String> wrong) {
 
     private static final int EXAMPLES = 5;
 
-    public Summary {
+    Summary {
         counts = new LinkedHashMap<>(counts);
         wrong = List.copyOf(wrong);
     }
 
     /** Nothing is missing, duplicated or out of order, and everything that was meant to happen did. */
-    public boolean isRight() {
+    boolean isRight() {
         return wrong.isEmpty();
     }
 

@@ -1,0 +1,73 @@
+package io.tailrace.cli.config;
+
+import io.tailrace.broker.Credentials;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Reads a configuration file and fills its placeholders from this machine. Throws {@link ConfigRefused} with all problems. */
+public final class ConfigFile {
+
+    private ConfigFile() {}
+
+    public static TailraceConfig read(Path file) {
+        TailraceConfig config = read(file.toString(), text(file));
+        Credentials.allowConfiguredOAuth(config.kafka());
+        return config;
+    }
+
+    public static String text(Path file) {
+        try {
+            return TextFile.read(file);
+        } catch (NoSuchFileException absent) {
+            throw new ConfigRefused(file + ": does not exist");
+        } catch (IOException unreadable) {
+            throw new ConfigRefused(file + ": cannot be read: " + TextFile.reason(unreadable));
+        }
+    }
+
+    public static TailraceConfig read(String name, String text) {
+        YamlTree tree = YamlTree.parse(name, text);
+        return ConfigReader.read(tree.root(), tree.lines(), new ThisMachine()).match(config -> config, problems -> {
+            throw new ConfigRefused(name, problems);
+        });
+    }
+
+    private static final class ThisMachine implements Surroundings {
+
+        /** A second read of a pipe or a terminal would find nothing, or wait for ever. */
+        private static final Map<Path, String> READ_ONCE = new ConcurrentHashMap<>();
+
+        @Override
+        public Optional<String> variable(String name) {
+            String value = System.getenv(name);
+            if (value != null && LocaleCharset.isLossy(value)) {
+                throw new ConfigRefused("$" + name + " " + LocaleCharset.ADVICE);
+            }
+            return Optional.ofNullable(value);
+        }
+
+        @Override
+        public String file(String path) throws IOException {
+            Path file = Path.of(path);
+            String text = READ_ONCE.get(file);
+            if (text == null) {
+                boolean isStream =
+                        Files.readAttributes(file, BasicFileAttributes.class).isOther();
+                text = TextFile.read(file);
+                if (isStream) {
+                    READ_ONCE.put(file, text);
+                }
+            }
+            return text;
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package io.tailrace.cli.config;
+
+import io.tailrace.contract.config.Problem;
+import java.io.StringReader;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * A YAML document as a tree of maps, lists and texts, with aliases and merge keys resolved. Scalars stay the text they are written as:
+ * each key has its own type, so {@code 0123} and {@code no} are valid passwords.
+ *
+ * @param root the mapping at the top, without the keys {@code x-…} that only hold anchors; empty for an empty text
+ * @param lines by path, from 1
+ */
+public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
+
+    /** Aliases of aliases can expand a small file beyond any heap. */
+    private static final int MOST_NODES = 200_000;
+
+    private static final Set<Tag> TAGS =
+            Set.of(Tag.MAP, Tag.SEQ, Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.TIMESTAMP, Tag.MERGE);
+
+    /** @throws ConfigRefused with the first syntax error, or else with all problems of the document's structure */
+    public static YamlTree parse(String name, String text) {
+        List<Node> documents = documents(name, text);
+        if (documents.isEmpty()) {
+            return new YamlTree(Map.of(), Map.of());
+        }
+        if (!(documents.get(0) instanceof MappingNode top)) {
+            throw new ConfigRefused(name + ": must hold keys, one in a line, such as 'namespace: shop'");
+        }
+        Walk walk = new Walk(name);
+        Map<String, @Nullable Object> root = walk.mapping("", top);
+        root.keySet().removeIf(key -> key.startsWith("x-"));
+        if (documents.size() > 1) {
+            walk.report(
+                    "",
+                    documents.get(1),
+                    "begins a second YAML document; delete the --- before it, or move it to a file of its own");
+        }
+        if (!walk.problems.isEmpty()) {
+            throw new ConfigRefused(name, walk.problems);
+        }
+        return new YamlTree(root, walk.lines);
+    }
+
+    /** Those that are not empty. */
+    private static List<Node> documents(String name, String text) {
+        LoaderOptions options = new LoaderOptions();
+        options.setMaxAliasesForCollections(MOST_NODES);
+        // No object is made from a tag; the walk refuses unknown ones by their key.
+        options.setTagInspector(tag -> true);
+        List<Node> documents = new ArrayList<>();
+        try {
+            new Yaml(options).composeAll(new StringReader(text)).forEach(documents::add);
+        } catch (MarkedYAMLException syntax) {
+            throw new ConfigRefused(name, List.of(YamlAdvice.of(syntax, text)));
+        } catch (YAMLException other) {
+            throw new ConfigRefused(name, List.of(YamlAdvice.ofText(text)));
+        }
+        documents.removeIf(document -> document.getTag().equals(Tag.NULL));
+        return documents;
+    }
+
+    private static int line(Node node) {
+        return node.getStartMark().getLine() + 1;
+    }
+
+    private static final class Walk {
+
+        private final String name;
+        private final Map<String, Integer> lines = new HashMap<>();
+        private final List<Problem> problems = new ArrayList<>();
+        private int visited;
+
+        Walk(String name) {
+            this.name = name;
+        }
+
+        Map<String, @Nullable Object> mapping(String path, MappingNode node) {
+            Map<String, @Nullable Object> mapping = new LinkedHashMap<>();
+            entries(path, node).forEach((key, entry) -> {
+                lines.put(below(path, key), line(entry.getKeyNode()));
+                mapping.put(key, value(below(path, key), entry.getValueNode()));
+            });
+            return mapping;
+        }
+
+        /** A mapping's own keys take precedence over merged ones, and earlier merges over later ones. */
+        private Map<String, NodeTuple> entries(String path, MappingNode node) {
+            Map<String, NodeTuple> entries = new LinkedHashMap<>();
+            List<Node> merged = new ArrayList<>();
+            for (NodeTuple entry : node.getValue()) {
+                if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                    report(
+                            path,
+                            entry.getKeyNode(),
+                            "has a list or {{…}} as a key; fill in the template, or " + YamlAdvice.QUOTE);
+                } else if (key.getTag().equals(Tag.MERGE)) {
+                    merged.addAll(
+                            entry.getValueNode() instanceof SequenceNode several
+                                    ? several.getValue()
+                                    : List.of(entry.getValueNode()));
+                } else if (isUsable(path, key)) {
+                    NodeTuple first = entries.putIfAbsent(key.getValue(), entry);
+                    if (first != null) {
+                        report(
+                                below(path, key.getValue()),
+                                key,
+                                "stands there twice (line %d); keep one of them".formatted(line(first.getKeyNode())));
+                    }
+                }
+            }
+            for (Node source : merged) {
+                if (!(source instanceof MappingNode section)) {
+                    report(path, source, "<< merges sections only; write <<: *name or <<: [*one, *other]");
+                } else if (isUsable(path, section)) {
+                    entries(path, section).forEach(entries::putIfAbsent);
+                }
+            }
+            return entries;
+        }
+
+        private @Nullable Object value(String path, Node node) {
+            if (!isUsable(path, node) || node.getTag().equals(Tag.NULL)) {
+                return null;
+            }
+            if (node instanceof SequenceNode elements) {
+                List<@Nullable Object> sequence = new ArrayList<>();
+                for (Node element : elements.getValue()) {
+                    String here = path + "[" + sequence.size() + "]";
+                    lines.put(here, line(element));
+                    sequence.add(value(here, element));
+                }
+                return sequence;
+            }
+            return node instanceof MappingNode section ? mapping(path, section) : ((ScalarNode) node).getValue();
+        }
+
+        private boolean isUsable(String path, Node node) {
+            if (++visited > MOST_NODES) {
+                throw new ConfigRefused(
+                        "%s: expands to more than %d keys and values; use fewer aliases".formatted(name, MOST_NODES));
+            }
+            int before = problems.size();
+            if (node.isTwoStepsConstruction()) {
+                report(path, node, "contains an alias of itself; delete that alias");
+            } else if (!TAGS.contains(node.getTag())) {
+                report(
+                        path,
+                        node,
+                        "! begins a tag that is not supported; write ${NAME} or ${file:/path} for a value from elsewhere, or "
+                                + YamlAdvice.QUOTE);
+            } else if (node instanceof ScalarNode scalar && scalar.isPlain()) {
+                YamlAdvice.ofUnquoted(scalar.getValue()).ifPresent(advice -> report(path, node, advice));
+                if (scalar.getAnchor() != null && scalar.getValue().isEmpty()) {
+                    report(path, node, "& begins an anchor, and no value follows; " + YamlAdvice.QUOTE);
+                }
+            }
+            return problems.size() == before;
+        }
+
+        void report(String path, Node node, String message) {
+            problems.add(new Problem(path, OptionalInt.of(line(node)), message));
+        }
+
+        private static String below(String path, String key) {
+            return path.isEmpty() ? key : path + "." + key;
+        }
+    }
+}

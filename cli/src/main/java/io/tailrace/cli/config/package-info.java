@@ -1,0 +1,5 @@
+/** Finds and reads the configuration file, chooses sources, and checks that the configured servers answer. */
+@NullMarked
+package io.tailrace.cli.config;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,139 @@
+package io.tailrace.cli.dev;
+
+import io.tailrace.cli.config.ConfigFile;
+import io.tailrace.cli.config.ConfigRefused;
+import io.tailrace.cli.output.Called;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+
+/** The configuration of {@code dev}: written once, with ports that were free, and the user's to change from then on. */
+public final class DevConfig {
+
+    static final String FILE = "tailrace.yml";
+
+    private static final int POSTGRES_PORT = 15_432;
+    private static final int KAFKA_PORT = 19_092;
+    private static final int HTTP_PORT = 9464;
+
+    private DevConfig() {}
+
+    /** Reads the configuration of a data directory, or writes the first one. */
+    static TailraceConfig in(Path data) throws IOException {
+        Path file = data.resolve(FILE);
+        if (!Files.exists(file)) {
+            Files.writeString(file, text(free(POSTGRES_PORT), free(KAFKA_PORT), free(HTTP_PORT), stateDirectory(data)));
+        }
+        TailraceConfig config = ConfigFile.read(file);
+        if (config.sources().size() > 1) {
+            throw new ConfigRefused(
+                    "`%s dev` runs one database, and %s names several under sources: keep one of them, as source; or run your own"
+                                    .formatted(Called.name(), file)
+                            + " PostgreSQL and Kafka, and `%s run --config <file>`".formatted(Called.name()));
+        }
+        return config;
+    }
+
+    static int kafkaPort(TailraceConfig config) {
+        String servers = config.kafka().bootstrapServers();
+        // The reader has checked that each address ends in a port up to 65535.
+        int port = Integer.parseInt(servers.substring(servers.lastIndexOf(':') + 1));
+        if (port == 0) {
+            throw new ConfigRefused(
+                    "kafka.bootstrap-servers must be 127.0.0.1:<port> with a port from 1 to 65535 for `%s dev`, is %s"
+                            .formatted(Called.name(), servers));
+        }
+        return port;
+    }
+
+    private static boolean exists(EmbeddedStack stack, String database) throws SQLException {
+        try (Connection connection =
+                        DriverManager.getConnection(stack.postgres().jdbcUrl());
+                PreparedStatement statement =
+                        connection.prepareStatement("SELECT FROM pg_database WHERE datname = ?")) {
+            statement.setString(1, database);
+            try (ResultSet rows = statement.executeQuery()) {
+                return rows.next();
+            }
+        }
+    }
+
+    private static String text(int postgres, int kafka, int http, String state) {
+        return """
+                # Written by `tailrace dev` at its first start, with ports that were free; change it as you like.
+                # Every key there is: tailrace config reference
+                namespace: dev
+                source:
+                  host: 127.0.0.1
+                  port: %d
+                  database: app
+                  user: postgres
+                  sslmode: disable
+                kafka:
+                  bootstrap-servers: 127.0.0.1:%d
+                topics:
+                  partitions: 4
+                  replication: 1
+                  min-insync-replicas: 1
+                router:
+                  state-directory: '%s'
+                  instance-id: dev
+                executor:
+                  # A command waits until there is a handler for it: put jars in $TAILRACE_CLASSPATH.
+                  on-missing-handler: wait
+                http:
+                  port: %d
+                """.formatted(postgres, kafka, state, http);
+    }
+
+    /** The wanted port if it is free, else another one. */
+    private static int free(int wanted) throws IOException {
+        try (ServerSocket socket = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        } catch (IOException taken) {
+            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            }
+        }
+    }
+
+    /** Creates the configured database on the embedded server if it is missing, and migrates it. */
+    public static void prepare(EmbeddedStack stack, TailraceConfig config) throws SQLException {
+        String database = config.source().database();
+        if (!exists(stack, database)) {
+            try {
+                stack.postgres().createDatabase(database);
+            } catch (IllegalArgumentException notPlain) {
+                throw new ConfigRefused(
+                        "source.database: dev makes a database only under a name of up to 63 letters, digits and _; choose such a name");
+            }
+        }
+        try (Connection connection =
+                Sessions.of(config.source(), Purpose.SCHEMA).open()) {
+            Schema.migrate(
+                    connection,
+                    config.source().tables(),
+                    Scope.ALL,
+                    Ownership.of(config.namespace(), config.source().name()));
+        }
+    }
+
+    /** The router's state directory, escaped for single quotes in a configuration file. */
+    public static String stateDirectory(Path data) {
+        return data.resolve("state").toString().replace("'", "''").replace("${", "$${");
+    }
+}

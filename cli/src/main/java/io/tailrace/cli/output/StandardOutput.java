@@ -1,0 +1,74 @@
+package io.tailrace.cli.output;
+
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The standard output of the process. What goes to a file or a program is UTF-8 whatever the locale. An error is remembered, because a
+ * {@link PrintWriter} drops it.
+ */
+public final class StandardOutput {
+
+    private final Watched stream;
+    private final PrintWriter writer;
+
+    public StandardOutput() {
+        this(new FileOutputStream(FileDescriptor.out), Output.isTerminal() ? ofTerminal() : StandardCharsets.UTF_8);
+    }
+
+    public StandardOutput(OutputStream stream, Charset charset) {
+        this.stream = new Watched(stream);
+        this.writer = new PrintWriter(this.stream, true, charset);
+    }
+
+    public PrintWriter writer() {
+        return writer;
+    }
+
+    /** Whether all that was printed has been written; says so on standard error if not, except to a reader that has left. */
+    public boolean isWritten() {
+        writer.flush();
+        IOException failure = stream.failure;
+        if (failure == null) {
+            return true;
+        }
+        String message = String.valueOf(failure.getMessage());
+        if (!message.contains("Broken pipe")) {
+            System.err.println("The output is not complete: " + message);
+        }
+        return false;
+    }
+
+    private static Charset ofTerminal() {
+        // stdout.encoding: from Java 19 on.
+        String name = System.getProperty("stdout.encoding", System.getProperty("native.encoding", "UTF-8"));
+        return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
+    }
+
+    /** Only the main thread prints. */
+    private static final class Watched extends FilterOutputStream {
+
+        private @Nullable IOException failure;
+
+        Watched(OutputStream out) {
+            super(out);
+        }
+
+        @Override
+        public void write(byte[] bytes, int from, int length) throws IOException {
+            try {
+                out.write(bytes, from, length);
+            } catch (IOException e) {
+                failure = failure == null ? e : failure;
+                throw e;
+            }
+        }
+    }
+}

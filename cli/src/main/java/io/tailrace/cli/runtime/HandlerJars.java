@@ -1,0 +1,200 @@
+package io.tailrace.cli.runtime;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.EventInterceptor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadMapper;
+import io.tailrace.executor.handler.Upcaster;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.ServiceConfigurationError;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The handlers in the application's jars.
+ *
+ * @param handlers those that were found
+ * @param warnings why others may have been missed
+ */
+public record HandlerJars(Handlers handlers, List<String> warnings) {
+
+    public static final HandlerJars NONE = new HandlerJars(Handlers.none(), List.of());
+
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerJars.class);
+
+    private static final List<Class<?>> SERVICES = List.of(
+            CommandHandler.class,
+            EventHandler.class,
+            CommandInterceptor.class,
+            EventInterceptor.class,
+            Upcaster.class,
+            PayloadMapper.class);
+
+    /** Those of this process. */
+    public static HandlerJars onClassPath() {
+        return load(Thread.currentThread().getContextClassLoader(), added(System.getProperty("java.class.path", "")));
+    }
+
+    /** The entries outside Tailrace's {@code lib}. None in an IDE or a build, where its libraries cannot be told from the application's. */
+    private static List<Path> added(String classPath) {
+        try {
+            Path lib = Path.of(HandlerJars.class
+                            .getProtectionDomain()
+                            .getCodeSource()
+                            .getLocation()
+                            .toURI())
+                    .getParent();
+            if (lib == null || !lib.endsWith("lib")) {
+                return List.of();
+            }
+            List<Path> added = new ArrayList<>();
+            for (String entry : classPath.split(File.pathSeparator, -1)) {
+                // Java leaves the star of a directory without jars in place.
+                if (!entry.isEmpty()
+                        && !entry.endsWith("*")
+                        && !lib.toFile()
+                                .equals(new File(entry).getCanonicalFile().getParentFile())) {
+                    added.add(Path.of(entry));
+                }
+            }
+            return added;
+        } catch (URISyntaxException | IOException unreadable) {
+            throw new StartRefused("handlers: the class path cannot be read: " + unreadable);
+        }
+    }
+
+    /**
+     * Loads the declared handlers, and looks for others in these entries of the loader's class path.
+     *
+     * @throws StartRefused if a declared class cannot be used, or if an entry has a problem and no handler was found
+     */
+    static HandlerJars load(ClassLoader loader, List<Path> entries) {
+        Map<String, URL> declared = declared(loader);
+        Handlers handlers;
+        try {
+            handlers = Handlers.discovered(loader);
+        } catch (ServiceConfigurationError | LinkageError | RuntimeException broken) {
+            // A jar's layout or Java version explains more than "Provider not found".
+            List<String> problems =
+                    new ArrayList<>(inspect(entries, new JarInspection(loader, declared.keySet(), true)));
+            problems.add("handlers: " + describe(broken, declared));
+            throw new StartRefused(problems);
+        }
+        boolean any = !handlers.names().isEmpty()
+                || !handlers.events().subscriptions().isEmpty();
+        List<String> problems =
+                inspect(entries, new JarInspection(loader, withSuperclasses(declared.keySet(), loader), any));
+        if (!any && !problems.isEmpty()) {
+            throw new StartRefused(problems);
+        }
+        return new HandlerJars(handlers, problems);
+    }
+
+    /** The configuration to run with: while handlers may have been missed, rows without a handler wait. Logs the warnings. */
+    TailraceConfig applyTo(TailraceConfig config) {
+        if (warnings.isEmpty()) {
+            return config;
+        }
+        warnings.forEach(warning -> LOG.warn(
+                "{}. Until that is corrected and the executor restarted, executor.on-missing-handler is wait",
+                warning));
+        ExecutorConfig given = config.executor();
+        return config.with(new ExecutorConfig(
+                given.workers(),
+                given.retry(),
+                given.retryByName(),
+                given.handlerTimeout(),
+                ExecutorConfig.MissingHandler.WAIT,
+                given.stopTimeout(),
+                given.switchedOff(),
+                given.externalLease(),
+                given.webhooks(),
+                given.onDeadLetter()));
+    }
+
+    private static List<String> inspect(List<Path> entries, JarInspection inspection) {
+        return entries.stream()
+                .flatMap(entry -> inspection.problems(entry).stream())
+                .map(problem -> "handlers: " + problem)
+                .toList();
+    }
+
+    private static String describe(Throwable broken, Map<String, URL> declared) {
+        if (broken instanceof NoClassDefFoundError) {
+            return "a class that they need is not in $TAILRACE_CLASSPATH: " + broken;
+        }
+        if (broken instanceof IllegalArgumentException) {
+            return String.valueOf(broken.getMessage());
+        }
+        if (!(broken instanceof ServiceConfigurationError)) {
+            return "loading them failed: " + broken
+                    + Arrays.stream(broken.getStackTrace())
+                            .filter(frame -> frame.getModuleName() == null)
+                            .findFirst()
+                            .map(frame -> " at " + frame)
+                            .orElse("");
+        }
+        String message = String.valueOf(broken.getMessage());
+        String place = Arrays.stream(message.split(" ", -1))
+                .filter(declared::containsKey)
+                .findFirst()
+                .map(name -> " (declared in " + declared.get(name) + ")")
+                .orElse("");
+        return message + (broken.getCause() == null ? "" : ": " + broken.getCause()) + place
+                + ". A service file is UTF-8 without a byte order mark; each line names a public class whose constructor works without arguments";
+    }
+
+    /** The lines of all service files, those that are commented out too, each with its file. */
+    private static Map<String, URL> declared(ClassLoader loader) {
+        Map<String, URL> declared = new HashMap<>();
+        try {
+            for (Class<?> service : SERVICES) {
+                for (URL file : Collections.list(loader.getResources("META-INF/services/" + service.getName()))) {
+                    try (InputStream text = file.openStream()) {
+                        for (String name :
+                                new String(text.readAllBytes(), StandardCharsets.UTF_8).split("[#\r\n]", -1)) {
+                            declared.put(name.strip(), file);
+                        }
+                    }
+                }
+            }
+        } catch (IOException unreadable) {
+            throw new StartRefused("handlers: a file in META-INF/services cannot be read: " + unreadable);
+        }
+        declared.remove("");
+        return declared;
+    }
+
+    private static Set<String> withSuperclasses(Set<String> names, ClassLoader loader) {
+        Set<String> all = new HashSet<>(names);
+        for (String name : names) {
+            try {
+                for (Class<?> type = loader.loadClass(name); type != null; type = type.getSuperclass()) {
+                    all.add(type.getName());
+                }
+            } catch (ClassNotFoundException | LinkageError comment) {
+                LOG.debug("A comment in a service file names no class: {}", name);
+            }
+        }
+        return all;
+    }
+}

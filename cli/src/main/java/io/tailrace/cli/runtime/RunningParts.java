@@ -1,0 +1,109 @@
+package io.tailrace.cli.runtime;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.RouterConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Parts that run in this process. Started from the end of a row's way to its beginning, so that whoever is written to is there first,
+ * and closed the other way round. Thread-safe.
+ */
+public final class RunningParts implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunningParts.class);
+
+    private final Duration closeWithin;
+
+    /** In the order of a row's way. */
+    private final List<Part> parts;
+
+    /** @param stopWithin how long a stop of the process may take; the parts get a second less */
+    public RunningParts(List<Part> parts, Duration stopWithin) {
+        this.parts = List.copyOf(parts);
+        this.closeWithin = stopWithin.minusSeconds(1);
+    }
+
+    /**
+     * Starts parts.
+     *
+     * @throws io.tailrace.contract.StartRefused from the first that refuses; none runs then
+     */
+    public RunningParts start() {
+        try {
+            for (int i = parts.size() - 1; i >= 0; i--) {
+                parts.get(i).start();
+            }
+            return this;
+        } catch (RuntimeException | Error refused) {
+            close();
+            throw refused;
+        }
+    }
+
+    /** What each is doing now, in the order of a row's way. */
+    public List<Part> all() {
+        return parts;
+    }
+
+    public void reload(RouterConfig changed) {
+        parts.forEach(part -> part.reload(changed));
+    }
+
+    public boolean areReady() {
+        return parts.stream().allMatch(part -> part.health().isReady());
+    }
+
+    /** The first that has given up. */
+    Optional<Part> failed() {
+        return parts.stream()
+                .filter(part -> part.health().state() == Health.State.FAILED)
+                .findFirst();
+    }
+
+    /** Closes all; what does not close in time is left behind and named. */
+    @Override
+    public void close() {
+        List<String> open =
+                new CopyOnWriteArrayList<>(parts.stream().map(Part::name).toList());
+        CompletableFuture<Void> closing = CompletableFuture.runAsync(() -> closeInOrder(open), closer());
+        try {
+            closing.get(closeWithin.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException tooLong) {
+            LOG.error("Not closed within {} s, left behind: {}", closeWithin.toSeconds(), open);
+        } catch (ExecutionException bug) {
+            LOG.error("Closing failed", bug.getCause());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void closeInOrder(List<String> open) {
+
+        for (Part part : parts) {
+            try {
+                part.close();
+            } catch (RuntimeException bug) {
+                LOG.error("part={} did not close cleanly", part.name(), bug);
+            }
+            open.remove(part.name());
+        }
+    }
+
+    private static java.util.concurrent.Executor closer() {
+        return task -> {
+            Thread thread = new Thread(task, "tailrace-close");
+            thread.setDaemon(true);
+            thread.start();
+        };
+    }
+}

@@ -1,0 +1,65 @@
+package io.tailrace.cli.runtime;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.PrintWriter;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Parts that run until the process is asked to end, or one of them gives up. */
+public record Service(TailraceConfig config, Set<PartName> names, HandlerJars jars, Reloading reloading) {
+
+    private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+
+    /** What a stop takes besides the handlers that it waits for. */
+    private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
+
+    /**
+     * Starts, and returns when all is closed.
+     *
+     * @param onReady run once, when all parts make progress for the first time
+     * @return the exit code
+     */
+    public int run(Lifetime lifetime, PrintWriter err, Runnable onReady) throws InterruptedException {
+        if (names.contains(PartName.EXECUTOR)) {
+            lifetime.allow(config.executor().stopTimeout().plus(STOP_OVERHEAD));
+        }
+        PrometheusMeterRegistry metrics = Metrics.registry();
+        List<Part> parts = names.stream()
+                .map(name -> name.make(
+                        name == PartName.EXECUTOR ? jars.applyTo(config) : config,
+                        jars.handlers(),
+                        metrics,
+                        Clock.systemUTC()))
+                .toList();
+        try (RunningParts running = new RunningParts(parts, lifetime.stopWithin()).start();
+                ConfigReload reload = reloading.begin(config, running);
+                HttpListener http =
+                        config.http().enabled() ? HttpListener.start(config.http(), metrics, running::all) : null) {
+            return watch(running, lifetime, err, onReady);
+        }
+    }
+
+    private static int watch(RunningParts running, Lifetime lifetime, PrintWriter err, Runnable onReady)
+            throws InterruptedException {
+        boolean wasReady = false;
+        while (!lifetime.isAskedToEnd(LOOK_EVERY)) {
+            Optional<Part> failed = running.failed();
+            if (failed.isPresent()) {
+                err.println("The %s has given up: %s"
+                        .formatted(failed.get().name(), failed.get().health().detail()));
+                return Exit.FAILED;
+            }
+            if (!wasReady && running.areReady()) {
+                wasReady = true;
+                onReady.run();
+            }
+        }
+        return Exit.DONE;
+    }
+}

@@ -1,0 +1,5 @@
+/** Runs engine, router and executor in this process: handler jars, health and metrics, reloads and signals. Start at {@code Service}. */
+@NullMarked
+package io.tailrace.cli.runtime;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,322 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.command.Command.Status;
+import io.tailrace.operations.command.CommandCounts;
+import io.tailrace.operations.command.Commands;
+import io.tailrace.operations.command.Commands.Answer;
+import io.tailrace.operations.command.Commands.Filter;
+import io.tailrace.operations.upkeep.CommandPurge;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code commands}: what is scheduled, runs, is done or dead. */
+@Command(
+        name = "commands",
+        description = "Commands: count, list, show and change them.",
+        subcommands = {
+            CommandsVerbs.CountVerb.class,
+            CommandsVerbs.ListVerb.class,
+            CommandsVerbs.ShowVerb.class,
+            CommandsVerbs.CancelVerb.class,
+            CommandsVerbs.RunNowVerb.class,
+            CommandsVerbs.RescheduleVerb.class,
+            CommandsVerbs.RequeueVerb.class,
+            CommandsVerbs.PurgeVerb.class,
+            PauseVerbs.PausedCommands.class,
+            PauseVerbs.PauseCommands.class,
+            PauseVerbs.ResumeCommands.class
+        })
+@SuppressWarnings("NullAway.Init") // by picocli
+public final class CommandsVerbs extends Verb.Group {
+
+    @Command(
+            name = "count",
+            description = {
+                "Count commands by state.",
+                "pending is the sum of due, scheduled and blocked: blocked ones may run but for an earlier one of their key that waits, or because",
+                "their name is held."
+            },
+            footer = {"", "Example:", "  tailrace commands count --name 'billing.*'"})
+    static final class CountVerb extends Verb.OnOneSource {
+
+        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        private @Nullable String name;
+
+        @Override
+        public Integer call() {
+            CommandCounts counts = new Commands(source()).counts(Optional.ofNullable(name));
+            output.one(new Row()
+                    .with("pending", counts.pending())
+                    .with("due", counts.due())
+                    .with("scheduled", counts.scheduled())
+                    .with("blocked", counts.blocked())
+                    .with("completed", counts.completed())
+                    .with("dead", counts.dead())
+                    .with("cancelled", counts.cancelled()));
+            return Exit.DONE;
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List commands, the youngest first, without their payloads.",
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace commands list --status dead",
+                "  tailrace commands list --name billing.charge-card --key customer-7 -o json"
+            })
+    static final class ListVerb extends Verb.OnOneSource {
+
+        /** Characters of a last error. */
+        private static final int MOST_OF_ERROR = 200;
+
+        private static final String DEFAULT_LIMIT = "100";
+
+        @Option(names = "--status", paramLabel = "<status>", description = "pending, completed, dead or cancelled.")
+        private @Nullable Status status;
+
+        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        private @Nullable String name;
+
+        @Option(names = "--key", paramLabel = "<key>", description = "Of this ordering key.")
+        private @Nullable String key;
+
+        @Option(
+                names = "--limit",
+                paramLabel = "<n>",
+                defaultValue = DEFAULT_LIMIT,
+                description = "At most so many (default: " + DEFAULT_LIMIT + ", most: " + Commands.MOST_LISTED + ").")
+        private int limit;
+
+        @Override
+        public Integer call() {
+            Filter filter = UsageError.ifInvalid(() -> new Filter(
+                    Optional.ofNullable(status), Optional.ofNullable(name), Optional.ofNullable(key), limit));
+            var found = new Commands(source()).list(filter);
+            output.list(
+                    found.stream()
+                            .map(command -> row(command).with("error", firstLine(command.lastError())))
+                            .toList(),
+                    "no commands");
+            if (found.size() == limit && !output.isJson()) {
+                err().println("only the youngest " + limit + " are listed; --limit shows more");
+            }
+            return Exit.DONE;
+        }
+
+        /** Why it failed, or what it waits for; {@code commands show} has all of it. */
+        private static String firstLine(String error) {
+            String line = error.lines().findFirst().orElse("");
+            return line.length() <= MOST_OF_ERROR ? line : line.substring(0, MOST_OF_ERROR - 1) + "…";
+        }
+
+        static Row row(io.tailrace.operations.command.Command command) {
+            return new Row()
+                    .with("id", command.id().toString())
+                    .with("name", command.name())
+                    .with("key", command.orderingKey())
+                    .with("status", command.status().text())
+                    .with("runAt", command.timing().runAt())
+                    .with("notBefore", command.timing().notBefore())
+                    .with("attempts", command.delivery().attempts())
+                    .with("reason", command.delivery().reason());
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Show one command.",
+            footer = {"", "Example:", "  tailrace commands show 0190b7a0-0000-7000-8000-000000000001 --payload"})
+    static final class ShowVerb extends Verb.OnOneSource {
+
+        @Parameters(paramLabel = "<id>", description = "The command.")
+        private UUID id;
+
+        @Option(names = "--payload", description = "Print the payload too, without its secrets.")
+        private boolean payload;
+
+        @Override
+        public Integer call() {
+            TailraceConfig read = config.readReaching(Server.POSTGRES);
+            Commands commands = new Commands(read.source());
+            var command = commands.find(id).orElseThrow(() -> new VerbFailed("no command " + id));
+            Row row = ListVerb.row(command)
+                    .with("turn", command.delivery().turn())
+                    .with("place", command.delivery().place())
+                    .with("hold", command.delivery().hold())
+                    .with("dedupKey", command.dedupKey())
+                    .with("createdAt", command.timing().createdAt())
+                    .with("firstFailedAt", command.timing().firstFailedAt())
+                    .with("failedAt", command.timing().failedAt())
+                    .with("completedAt", command.timing().completedAt())
+                    .with("lastError", command.lastError());
+            if (payload) {
+                row.with("payload", commands.payload(id, read.redact().secrets().ofCommand(command.name())));
+            }
+            output.one(row);
+            return Exit.DONE;
+        }
+    }
+
+    /** A verb that changes commands by a function of their schema, and prints what it answered for each. */
+    abstract static class ChangeVerb extends Verb.OnOneSource {
+
+        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The commands.")
+        private List<UUID> ids;
+
+        @Option(names = "--dry-run", description = "Say what would be answered; nothing is changed.")
+        private boolean dryRun;
+
+        abstract Answer act(Commands commands, UUID id);
+
+        @Override
+        public Integer call() {
+            SourceConfig source = source();
+            Commands commands = dryRun ? Commands.dryRun(source) : new Commands(source);
+            List<Row> rows = new ArrayList<>();
+            int exit = Exit.DONE;
+            for (UUID id : ids) {
+                Answer answer = act(commands, id);
+                rows.add(new Row().with("id", id.toString()).with("outcome", outcome(answer)));
+                exit = answer == Answer.OK ? exit : Exit.FAILED;
+            }
+            output.list(rows, "");
+            return exit;
+        }
+
+        private String outcome(Answer answer) {
+            return dryRun && answer == Answer.OK ? "would-be-ok" : answer.text();
+        }
+    }
+
+    @Command(
+            name = "cancel",
+            description = "Cancel pending commands. One that runs now is not touched: the answer is running.",
+            footer = {"", "Example:", "  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001"})
+    static final class CancelVerb extends ChangeVerb {
+
+        @Override
+        Answer act(Commands commands, UUID id) {
+            return commands.cancel(id);
+        }
+    }
+
+    @Command(
+            name = "run-now",
+            description = "Make pending commands due now.",
+            footer = {"", "Example:", "  tailrace commands run-now 0190b7a0-0000-7000-8000-000000000001"})
+    static final class RunNowVerb extends ChangeVerb {
+
+        @Override
+        Answer act(Commands commands, UUID id) {
+            return commands.runNow(id);
+        }
+    }
+
+    @Command(
+            name = "reschedule",
+            description = "Make pending commands due at another instant.",
+            footer = {
+                "",
+                "Example:",
+                "  tailrace commands reschedule 0190b7a0-0000-7000-8000-000000000001 --at 2030-01-01T09:00:00+01:00"
+            })
+    static final class RescheduleVerb extends ChangeVerb {
+
+        @Option(
+                names = "--at",
+                required = true,
+                paramLabel = "<instant>",
+                description = "With its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
+        private OffsetDateTime at;
+
+        @Override
+        Answer act(Commands commands, UUID id) {
+            return commands.reschedule(id, at);
+        }
+    }
+
+    @Command(
+            name = "requeue",
+            description = "Bring dead commands back, each with a full new budget; what dlq replay does for commands.",
+            footer = {"", "Example:", "  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
+    static final class RequeueVerb extends ChangeVerb {
+
+        @Override
+        Answer act(Commands commands, UUID id) {
+            return commands.requeue(id);
+        }
+    }
+
+    @Command(
+            name = "purge",
+            description = {
+                "Delete commands that are completed or cancelled, before retention.done would.",
+                "What the engine has not read stays, and a cancelled one until the time it was scheduled for."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace commands purge --older-than 24h --dry-run",
+                "  tailrace commands purge --older-than 24h --name 'billing.*' -o json"
+            })
+    static final class PurgeVerb extends Verb.OnOneSource {
+
+        @Option(
+                names = "--older-than",
+                required = true,
+                paramLabel = "<time>",
+                converter = Hours.class,
+                description = "Done for at least so long, such as 24h or 7d; 1h or more.")
+        private Duration age;
+
+        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        private @Nullable String name;
+
+        @Option(names = "--dry-run", description = "Count what would be deleted; nothing is.")
+        private boolean dryRun;
+
+        @Override
+        public Integer call() {
+            if (age.compareTo(CommandPurge.LEAST_AGE) < 0) {
+                throw new UsageError("--older-than must be 1h or more");
+            }
+            long rows = new CommandPurge(config.readReaching(Server.POSTGRES))
+                    .purge(Optional.ofNullable(name), age, dryRun)
+                    .orElseThrow(
+                            () -> new VerbFailed(
+                                    "the engine does not confirm that it has read what was written: nothing was deleted; see tailrace status"));
+            output.one(new Row().with(dryRun ? "wouldDelete" : "deleted", rows));
+            return Exit.DONE;
+        }
+
+        /** {@code 36h} or {@code 2d}. */
+        static final class Hours implements CommandLine.ITypeConverter<Duration> {
+            @Override
+            public Duration convert(String text) {
+                if (!text.matches("[0-9]{1,6}[hd]")) {
+                    throw new CommandLine.TypeConversionException("'" + text + "' is no time such as 24h or 7d");
+                }
+                long amount = Long.parseLong(text.substring(0, text.length() - 1));
+                return text.endsWith("d") ? Duration.ofDays(amount) : Duration.ofHours(amount);
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.config.SomeSourcesOption;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output;
+import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.DeadLetters.Head;
+import io.tailrace.operations.deadletter.DeadLetters.Page;
+import io.tailrace.operations.deadletter.Halt;
+import io.tailrace.operations.deadletter.Halts;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code dlq list}: dead letters, rows of a key in order. */
+@Command(
+        name = "list",
+        description = {
+            "List dead letters, without their payloads.",
+            "\"halts\": the key stops at this one, and so many newer rows wait until it is replayed, skipped or discarded."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  tailrace dlq list",
+            "  tailrace dlq list --of events --reason no-route --name 'sales.*' -o json"
+        })
+final class DlqListVerb extends Verb.WithOutput {
+
+    @Mixin
+    private final SomeSourcesOption config = new SomeSourcesOption();
+
+    @Mixin
+    private final DeadLetterSelection selection = new DeadLetterSelection();
+
+    @Option(
+            names = "--after",
+            paramLabel = "<mark>",
+            description = "The next page, as the one before said; with --of and the same --limit.")
+    private @Nullable String after;
+
+    @Override
+    public Integer call() {
+        var asked = selection.selection();
+        if (after != null && !selection.isOfOne()) {
+            throw new UsageError("--after goes on with one kind: say which with --of");
+        }
+        TailraceConfig read = config.readReaching(Server.KAFKA);
+        List<String> of = selection.of(read);
+        var selected = asked.ofSources(config.limitedTo(read));
+        DeadLetters deadLetters = new DeadLetters(read);
+        Map<Head, Optional<Halt>> listed = new LinkedHashMap<>();
+        List<String> more = new ArrayList<>();
+        for (String x : of) {
+            Page page = UsageError.ifInvalid(() -> deadLetters.page(
+                    x, selected.limitedTo(Integer.MAX_VALUE), Optional.ofNullable(after), selected.limit()));
+            List<DeadLetter> letters = page.heads().stream().map(Head::letter).toList();
+            Halts halts = deadLetters.halts(letters);
+            page.heads().forEach(head -> listed.put(head, halts.at(head.letter())));
+            tell(output, halts);
+            page.next().ifPresent(next -> more.add("--of %s --after %s".formatted(x, next)));
+        }
+        boolean withLetterIds = output.isJson()
+                || listed.keySet().stream()
+                        .map(Head::letter)
+                        .anyMatch(letter -> !letter.key().equals(letter.rowId()));
+        List<Row> rows = new ArrayList<>();
+        listed.forEach((head, halt) -> rows.add(row(head, halt, output.isJson(), withLetterIds)));
+        output.list(rows, "no dead letters");
+        more.forEach(next -> output.err().println("there are more: " + next));
+        return Exit.DONE;
+    }
+
+    /** A blank must not be taken for an answer. */
+    static void tell(Output output, Halts halts) {
+        if (!halts.isComplete()) {
+            output.err()
+                    .println(
+                            "not all that waits, or not every table, could be seen: more keys may stop than \"halts\" shows");
+        }
+    }
+
+    static Row row(Head head, Optional<Halt> halt, boolean whole, boolean withLetterId) {
+        DeadLetter letter = head.letter();
+        Row row = new Row()
+                .with("of", letter.x())
+                .with("id", letter.rowId())
+                .with("name", letter.name())
+                .with("key", letter.orderingKey())
+                .with("reason", letter.reason())
+                .with("attempts", letter.attempts())
+                .with("halts", halt.map(Halt::waiting))
+                .with("failed", letter.failedAt().map(Object::toString));
+        if (whole) {
+            row.with("firstFailed", letter.firstFailedAt().map(Object::toString))
+                    .with("errorClass", letter.errorClass())
+                    .with("replays", letter.replayCount())
+                    .with("source", letter.source())
+                    .with("place", letter.place().map(Object::toString))
+                    .with("payloadBytes", head.payloadBytes());
+        }
+        if (withLetterId) {
+            row.with("letter", letter.letterId());
+        }
+        return row.with("error", letter.errorMessage());
+    }
+}

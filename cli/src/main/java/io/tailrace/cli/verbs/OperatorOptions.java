@@ -1,0 +1,26 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.operations.deadletter.Replay;
+import java.util.UUID;
+import picocli.CommandLine.Option;
+
+/** The option {@code --by}: the operator who is recorded with an action. */
+class OperatorOptions {
+
+    @Option(
+            names = "--by",
+            paramLabel = "<name>",
+            description = "The operator to record (default: the user of this process).")
+    String by = System.getProperty("user.name", "");
+
+    /** Adds {@code --why}. */
+    static final class WithReason extends OperatorOptions {
+
+        @Option(names = "--why", paramLabel = "<text>", description = "The reason to record.")
+        String why = "";
+
+        Replay.Order order(boolean dryRun) {
+            return new Replay.Order(UUID.randomUUID().toString(), by, dryRun).because(why);
+        }
+    }
+}

@@ -1,0 +1,224 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.OneSourceOption;
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output;
+import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.operations.command.Pauses;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The verbs {@code pause}, {@code resume} and {@code paused}, for commands and for subscriptions. */
+@SuppressWarnings("NullAway.Init") // by picocli
+final class PauseVerbs {
+
+    private PauseVerbs() {}
+
+    @Command(
+            name = "held",
+            description = "List command names that do not run for now: paused, broken, or without a handler.",
+            footer = {"", "Example:", "  tailrace commands held"})
+    static final class PausedCommands extends Verb.OnOneSource {
+
+        @Override
+        public Integer call() {
+            output.list(paused(new Pauses(source()), Row::new), "no names are held");
+            return Exit.DONE;
+        }
+    }
+
+    @Command(
+            name = "pause",
+            description = {
+                "Stop commands by name. They wait, without using an attempt, until the name is resumed; restarts change nothing.",
+                "Executors hear of it within a second. What runs meanwhile runs to its end."
+            },
+            footer = {"", "Example:", "  tailrace commands pause billing.charge-card --why 'the bank moves'"})
+    static final class PauseCommands extends Verb.OnOneSource {
+
+        @Parameters(
+                paramLabel = "<name>",
+                arity = "1..*",
+                description = "The command names, as they stand in the rows.")
+        private List<String> names;
+
+        @Mixin
+        private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+        @Override
+        public Integer call() {
+            return pause(new Pauses(source()), names, operator, output);
+        }
+    }
+
+    @Command(
+            name = "resume",
+            description = {
+                "Let commands of a name run again, whoever stopped them: an operator or, because of what they depend on, Tailrace.",
+                "Executors wake those that waited."
+            },
+            footer = {"", "Example:", "  tailrace commands resume billing.charge-card"})
+    static final class ResumeCommands extends Verb.OnOneSource {
+
+        @Parameters(
+                paramLabel = "<name>",
+                arity = "1..*",
+                description = "The command names, as they stand in the rows.")
+        private List<String> names;
+
+        @Override
+        public Integer call() {
+            return resume(new Pauses(source()), names, output);
+        }
+    }
+
+    @Command(
+            name = "held",
+            description =
+                    "List events of all subscriptions that are not handled for now: paused, broken, or without a handler. * is all events of one.",
+            footer = {"", "Example:", "  tailrace subscriptions held"})
+    static final class PausedEvents extends Verb.OnOneSource {
+
+        @Override
+        public Integer call() {
+            TailraceConfig chosen = config.readReaching(Server.POSTGRES);
+            List<Row> rows = new ArrayList<>();
+            for (String subscription : chosen.subscriptionNames()) {
+                Pauses pauses = Pauses.ofEvents(chosen.source(), subscription);
+                rows.addAll(paused(pauses, () -> new Row().with("subscription", subscription)));
+            }
+            output.list(rows, "no events are held");
+            return Exit.DONE;
+        }
+    }
+
+    @Command(
+            name = "pause",
+            description = {
+                "Stop events of a subscription, all of them or by name. They wait, without using an attempt, until they are resumed; restarts"
+                        + " change nothing.",
+                "Executors hear of it within a second. What runs meanwhile runs to its end."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace subscriptions pause billing --why 'the bank moves'",
+                "  tailrace subscriptions pause billing sales.order-placed"
+            })
+    static final class PauseEvents extends Verb.OnOneSource {
+
+        @Mixin
+        private final OneSubscription subscription = new OneSubscription();
+
+        @Mixin
+        private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+        @Override
+        public Integer call() {
+            return pause(subscription.pauses(config), subscription.events(), operator, output);
+        }
+    }
+
+    @Command(
+            name = "resume",
+            description = {
+                "Let events of a subscription be handled again, whoever stopped them: an operator or, because of what they depend on, Tailrace.",
+                "Without a name it takes back a pause of all events; names that are held by themselves stay so. Executors wake those that waited."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace subscriptions resume billing",
+                "  tailrace subscriptions resume billing sales.order-placed"
+            })
+    static final class ResumeEvents extends Verb.OnOneSource {
+
+        @Mixin
+        private final OneSubscription subscription = new OneSubscription();
+
+        @Override
+        public Integer call() {
+            return resume(subscription.pauses(config), subscription.events(), output);
+        }
+    }
+
+    /** A subscription, and names of its events, or none for all of them. */
+    static final class OneSubscription {
+
+        @Parameters(
+                index = "0",
+                paramLabel = "<subscription>",
+                description = "The subscription, as the configuration names it.")
+        private String name;
+
+        @Parameters(
+                index = "1..*",
+                arity = "0..*",
+                paramLabel = "<event>",
+                description = "Event names, as they stand in the rows (default: all events of the subscription).")
+        private List<String> events = List.of();
+
+        /**
+         * What is held of it.
+         *
+         * @param config that must know it
+         */
+        Pauses pauses(OneSourceOption config) {
+            TailraceConfig chosen = config.readReaching(Server.POSTGRES);
+            List<String> known = chosen.subscriptionNames();
+            if (!known.contains(name)) {
+                throw new UsageError("there is no subscription '%s' (%s)"
+                        .formatted(name, known.isEmpty() ? "the configuration has none" : String.join(", ", known)));
+            }
+            return Pauses.ofEvents(chosen.source(), name);
+        }
+
+        /** The names that were given, or what stands for all of them. */
+        List<String> events() {
+            return events.isEmpty() ? List.of(RoutePattern.ALL) : events;
+        }
+    }
+
+    private static List<Row> paused(Pauses pauses, Supplier<Row> firstColumns) {
+        return pauses.list().stream()
+                .map(pause -> firstColumns
+                        .get()
+                        .with("name", pause.name())
+                        .with("kind", pause.kind().text())
+                        .with("rows", pause.rows())
+                        .with("since", pause.since())
+                        .with("by", pause.by())
+                        .with("note", pause.note()))
+                .toList();
+    }
+
+    private static int pause(Pauses pauses, List<String> names, OperatorOptions.WithReason operator, Output output) {
+        List<Row> rows = new ArrayList<>();
+        for (String name : names) {
+            boolean paused = pauses.pause(name, operator.by, operator.why);
+            rows.add(new Row().with("name", name).with("outcome", paused ? "paused" : "already-paused"));
+        }
+        output.list(rows, "");
+        return Exit.DONE;
+    }
+
+    private static int resume(Pauses pauses, List<String> names, Output output) {
+        List<Row> rows = new ArrayList<>();
+        int exit = Exit.DONE;
+        for (String name : names) {
+            boolean resumed = pauses.resume(name);
+            rows.add(new Row().with("name", name).with("outcome", resumed ? "resumed" : "not-held"));
+            exit = resumed ? exit : Exit.FAILED;
+        }
+        output.list(rows, "");
+        return exit;
+    }
+}

@@ -1,0 +1,268 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.TopicTail;
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.config.ConfigRefused;
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output;
+import io.tailrace.cli.output.Output.Row;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.router.decide.Route;
+import io.tailrace.router.decide.Routes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code routes}: where events go, and what the configuration forgets to hide. */
+@Command(
+        name = "routes",
+        description = "Say where an event goes and why, or look for secrets that the configuration does not name.",
+        subcommands = {RoutesVerbs.ExplainVerb.class, RoutesVerbs.LintVerb.class})
+@SuppressWarnings("NullAway.Init") // by picocli
+public final class RoutesVerbs extends Verb.Group {
+
+    @Command(
+            name = "explain",
+            description = {
+                "Say where an event of that name goes, and which rule says so. Connects to nothing.",
+                "The name is judged as the router judges it; --version is the event_version that the row states."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace routes explain sales.order-placed",
+                "  tailrace routes explain sales.order-placed --version 2 -o json"
+            })
+    static final class ExplainVerb implements Callable<Integer> {
+
+        @Mixin
+        private final ConfigOption config = new ConfigOption();
+
+        @Mixin
+        private final Output output = new Output();
+
+        @Parameters(paramLabel = "<event name>", description = "As it stands in the row, with or without a version.")
+        private String event;
+
+        @Option(
+                names = "--version",
+                paramLabel = "<N>",
+                description = "The version that the row states; without it, none.")
+        private @Nullable Integer version;
+
+        @Option(
+                names = {"-h", "--help"},
+                usageHelp = true,
+                description = "Show this help message and exit.")
+        private boolean help;
+
+        @Override
+        public Integer call() {
+            TailraceConfig read = config.read();
+            List<String> problems = new ArrayList<>();
+            Routes routes = Routes.compile(
+                    read.router().routes(), read.router().retry(), read.topicNames(), List.of(), problems);
+            if (!problems.isEmpty()) {
+                throw new ConfigRefused(String.join(System.lineSeparator(), problems));
+            }
+            OptionalInt stated = version == null ? OptionalInt.empty() : OptionalInt.of(version);
+            output.one(RowName.event(event)
+                    .match(
+                            name -> explain(read, routes, name, stated),
+                            problem -> dead(OptionalInt.empty(), Reason.NAME_INVALID, problem)));
+            return Exit.DONE;
+        }
+
+        private Row explain(TailraceConfig read, Routes routes, RowName name, OptionalInt stated) {
+            OptionalInt which = name.version(stated);
+            if (which.isEmpty()) {
+                return dead(
+                        stated,
+                        Reason.VERSION_MISMATCH,
+                        "the name contradicts version %d, or it is below 1".formatted(stated.orElse(0)));
+            }
+            int decided = which.getAsInt();
+            List<String> considered = routes.considered(name, decided);
+            return routes.resolve(name, decided)
+                    .map(route -> published(read, route, decided, considered))
+                    .orElseGet(() -> noRoute(routes, name, decided, considered));
+        }
+
+        private Row published(TailraceConfig read, Route route, int decided, List<String> considered) {
+            return new Row()
+                    .with("event", event)
+                    .with("version", decided)
+                    .with("decision", "publish")
+                    .with("rule", route.rule())
+                    .with("topics", route.topics())
+                    .with("partitionKey", route.partitionKey().text())
+                    .with("retry", text(route.retry()))
+                    .with("onDeadLetter", word(route.onDeadLetter()))
+                    .with("audit", route.audited())
+                    .with("secrets", read.redact().secrets().ofEvent(event).toString())
+                    .with("passedOver", considered.stream().skip(1).toList())
+                    .with("why", why(route, considered));
+        }
+
+        private Row noRoute(Routes routes, RowName name, int decided, List<String> considered) {
+            List<String> wanted = routes.wanted(name, decided);
+            String why = wanted.isEmpty()
+                    ? considered.isEmpty()
+                            ? "no rule takes it, and routes.default is none"
+                            : "rule %s names no topic, and routes.default is none".formatted(considered.get(0))
+                    : "it would go to %s, which Tailrace or Kafka itself writes or which is no legal topic"
+                            .formatted(wanted);
+            boolean isTriedOnce = routes.retry(name, decided).isExhausted(1);
+            return dead(OptionalInt.of(decided), Reason.NO_ROUTE, isTriedOnce ? why : why + "; tried once more before");
+        }
+
+        private Row dead(OptionalInt decided, Reason reason, String why) {
+            return new Row()
+                    .with("event", event)
+                    .with("version", decided.isPresent() ? decided.getAsInt() : null)
+                    .with("decision", "dead-letter")
+                    .with("reason", reason.text())
+                    .with("why", why);
+        }
+
+        private static String why(Route route, List<String> considered) {
+            if (considered.isEmpty()) {
+                return "no rule takes it, so it goes the default way";
+            }
+            return considered.size() == 1
+                    ? "the only rule that takes it"
+                    : "%s is more specific than %s"
+                            .formatted(route.rule(), String.join(", ", considered.subList(1, considered.size())));
+        }
+
+        private static String text(RetryPolicy policy) {
+            return "waits for a destination that is down: %s doubling to %s"
+                    .formatted(text(policy.base()), text(policy.cap()));
+        }
+
+        private static String text(Duration wait) {
+            return wait.toMillis() % 1000 == 0 ? wait.toSeconds() + " s" : wait.toMillis() + " ms";
+        }
+
+        private static String word(Enum<?> choice) {
+            return choice.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    @Command(
+            name = "lint",
+            description = {
+                "Warn about fields and headers of recent rows that look like secrets and have no path under redact.",
+                "Reads a sample of the raw topics; prints names, never values. Ends with 1 if there is anything to warn of."
+            },
+            footer = {"", "Example:", "  tailrace routes lint --rows 10000"})
+    static final class LintVerb extends Verb.WithOutput {
+
+        private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+        @Mixin
+        private final ConfigOption config = new ConfigOption();
+
+        @Option(
+                names = "--rows",
+                paramLabel = "<N>",
+                defaultValue = "1000",
+                description = "Newest records to read of each raw topic (default: 1000).")
+        private int rows;
+
+        private int read;
+
+        @Override
+        public Integer call() {
+            TailraceConfig all = config.readReaching(Server.KAFKA);
+            Map<String, Integer> found = new TreeMap<>();
+            sample(
+                    all,
+                    all.topicNames().rawEvents(),
+                    "event",
+                    name -> all.redact().secrets().ofEvent(name),
+                    found);
+            sample(
+                    all,
+                    all.topicNames().rawCommands(),
+                    "command",
+                    name -> all.redact().secrets().ofCommand(name),
+                    found);
+            List<Row> warnings = new ArrayList<>();
+            found.forEach((where, count) -> {
+                String[] parts = where.split(" ", 3);
+                warnings.add(new Row()
+                        .with("kind", parts[0])
+                        .with("name", parts[1])
+                        .with("path", parts[2])
+                        .with("rows", count));
+            });
+            output.list(warnings, "nothing looks like a secret without a path in %d records".formatted(read));
+            if (!warnings.isEmpty()) {
+                err().println(
+                                ("%d fields look like secrets and have no path in %d records: name them under redact, or pass"
+                                                + " them over if they are none")
+                                        .formatted(warnings.size(), read));
+            }
+            return warnings.isEmpty() ? Exit.DONE : Exit.FAILED;
+        }
+
+        private void sample(
+                TailraceConfig all,
+                String topic,
+                String kind,
+                Function<String, SecretPaths> pathsOf,
+                Map<String, Integer> found) {
+            TopicTail.read(all.kafka(), topic, Math.max(1, rows), PATIENCE, record -> {
+                Headers headers = KafkaHeaders.from(record.headers());
+                String name = headers.text(HeaderName.CE_TYPE).orElse("");
+                boolean isRow =
+                        headers.kind().filter(each -> each.text().equals(kind)).isPresent();
+                if (!isRow || name.isEmpty()) {
+                    return;
+                }
+                read++;
+                for (String path : suspects(record, headers, pathsOf.apply(name))) {
+                    found.merge("%s %s %s".formatted(kind, name.replace(' ', '_'), path), 1, Integer::sum);
+                }
+            });
+        }
+
+        private static List<String> suspects(
+                ConsumerRecord<byte[], byte[]> record, Headers headers, SecretPaths paths) {
+            List<String> suspects = new ArrayList<>();
+            byte[] value = record.value();
+            if (value != null) {
+                // What the paths cannot be applied to is shown to nobody.
+                paths.cut(Bytes.of(value), headers.text(HeaderName.CONTENT_TYPE).orElse(null))
+                        .ifPresent(left -> suspects.addAll(SuspectNames.ofJson(left.array())));
+            }
+            headers.entries().stream()
+                    .map(Headers.Entry::key)
+                    .filter(key -> !HeaderName.isReserved(key) && !paths.isSecretHeader(key))
+                    .filter(SuspectNames::isSuspect)
+                    .forEach(key -> suspects.add("headers." + key));
+            return suspects;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.SomeSourcesOption;
+import io.tailrace.cli.runtime.HandlerJars;
+import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.runtime.PartName;
+import io.tailrace.cli.runtime.Reloading;
+import io.tailrace.cli.runtime.Service;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code run}: parts against an external PostgreSQL and Kafka. */
+@Command(
+        name = "run",
+        description = {
+            "Run parts of Tailrace against your PostgreSQL and Kafka, until Ctrl-C or SIGTERM.",
+            "Handlers of commands are found by ServiceLoader in the jars that $TAILRACE_CLASSPATH names."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  tailrace db migrate --config tailrace.yml    once, before the first run",
+            "  tailrace run --config tailrace.yml           all parts in one process",
+            "  tailrace run router --config tailrace.yml    one of them",
+            "  TAILRACE_CLASSPATH='handlers.jar:lib/*' tailrace run executor --config tailrace.yml"
+        })
+public final class RunVerb extends Verb {
+
+    @Mixin
+    private final SomeSourcesOption config = new SomeSourcesOption();
+
+    @Parameters(paramLabel = "<part>", arity = "0..*", description = "engine, router, executor or all (default).")
+    private List<String> parts = List.of();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        Set<PartName> names = PartName.named(parts);
+        try (Lifetime lifetime = Lifetime.begin()) {
+            HandlerJars handlers = names.contains(PartName.EXECUTOR) ? HandlerJars.onClassPath() : HandlerJars.NONE;
+            return new Service(config.read(), names, handlers, new Reloading(config.file(), config::reread))
+                    .run(lifetime, err(), () -> {});
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output;
+import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.subscription.RemovedSubscription;
+import io.tailrace.operations.subscription.Rerun;
+import io.tailrace.operations.subscription.Rerun.Outcome;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code subscriptions}: events that are handled, and those that are not for now. */
+@Command(
+        name = "subscriptions",
+        description =
+                "Subscriptions: stop their events by name, let them go on, list what is held, rerun past events, forget a removed one.",
+        subcommands = {
+            SubscriptionsVerbs.ForgetVerb.class,
+            PauseVerbs.PausedEvents.class,
+            PauseVerbs.PauseEvents.class,
+            SubscriptionsVerbs.RerunVerb.class,
+            PauseVerbs.ResumeEvents.class
+        })
+@SuppressWarnings("NullAway.Init") // by picocli
+public final class SubscriptionsVerbs extends Verb.Group {
+
+    @Command(
+            name = "forget",
+            description = {
+                "Delete what is left of a subscription that is no longer configured: waiting events, dead letters and pauses.",
+                "These events are never handled. Restart all executors and routers without the subscription first."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace subscriptions forget billing --dry-run",
+                "  tailrace subscriptions forget billing --why 'replaced by invoicing'"
+            })
+    static final class ForgetVerb extends Verb.WithOutput {
+
+        @Mixin
+        private final ConfigOption config = new ConfigOption();
+
+        @Parameters(paramLabel = "<subscription>", description = "The name that the subscription had.")
+        private String name;
+
+        @Option(names = "--dry-run", description = "Count what would be deleted; nothing is written.")
+        private boolean dryRun;
+
+        @Mixin
+        private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+        @Override
+        public Integer call() {
+            RemovedSubscription.Found found = new RemovedSubscription(
+                            config.readReaching(Server.KAFKA, Server.POSTGRES), name)
+                    .forget(operator.order(dryRun));
+            output.one(new Row()
+                    .with("subscription", name)
+                    .with("deliveries", found.deliveries())
+                    .with("pauses", found.pauses())
+                    .with("deadLetters", found.deadLetters())
+                    .with("topicsLeft", found.topics())
+                    .with("outcome", dryRun ? "would-forget" : "forgotten"));
+            err().println(
+                            dryRun
+                                    ? "nothing was written"
+                                    : "routers delete its waiting events and log 'Subscription forgotten' for each partition");
+            return Exit.DONE;
+        }
+    }
+
+    @Command(
+            name = "rerun",
+            description = {
+                "Let one subscription handle the events again that were committed in a window, each key in order.",
+                "May be interrupted and repeated: an event is handled again only once in a round."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  tailrace subscriptions rerun billing --since 2030-01-01 --until 2030-01-02 --dry-run",
+                "  tailrace subscriptions rerun billing --since 36h"
+            })
+    static final class RerunVerb extends Verb.OnOneSource {
+
+        @Mixin
+        private final WindowOptions times = new WindowOptions();
+
+        @Parameters(paramLabel = "<subscription>", description = "The subscription, as the configuration names it.")
+        private String name;
+
+        @Option(
+                names = "--round",
+                paramLabel = "<n>",
+                description = "Raise it to include events that were rerun before (default: 1).")
+        private int round = 1;
+
+        @Option(names = "--dry-run", description = "Count the events; nothing is written.")
+        private boolean dryRun;
+
+        @Override
+        public Integer call() {
+            TimeWindow window = times.window();
+            if (window.since().equals(Instant.MIN)) {
+                throw new UsageError("say where the window begins with --since");
+            }
+            if (round < 1) {
+                throw new UsageError("--round must be 1 or more");
+            }
+            TailraceConfig read = config.readReaching(Server.KAFKA, Server.POSTGRES);
+            Map<Outcome, Long> counts = new Rerun(read, name).run(window, round, dryRun);
+            output.one(new Output.Row()
+                    .with("subscription", name)
+                    .with("since", window.since().toString())
+                    .with("round", round)
+                    .with("dryRun", dryRun)
+                    .with("rerun", counts.getOrDefault(Outcome.RERUN, 0L))
+                    .with("underWay", counts.getOrDefault(Outcome.UNDER_WAY, 0L))
+                    .with("alreadyRerun", counts.getOrDefault(Outcome.ALREADY_RERUN, 0L))
+                    .with("notCompleted", counts.getOrDefault(Outcome.NOT_COMPLETED, 0L))
+                    .with("notInInbox", counts.getOrDefault(Outcome.NOT_IN_INBOX, 0L))
+                    .with("notRetained", counts.getOrDefault(Outcome.NOT_RETAINED, 0L)));
+            warnIfOlder(window, "topics.raw-retention", read.topics().rawRetention());
+            warnIfOlder(window, "the inbox's retention", read.retention().inbox());
+            if (counts.containsKey(Outcome.NOT_RETAINED)) {
+                err().println(
+                                "notRetained: the raw topic lacks these events or their payloads; they are not handled again");
+            }
+            if (counts.containsKey(Outcome.ALREADY_RERUN)) {
+                err().println("alreadyRerun: to handle these events once more, raise --round");
+            }
+            err().println(
+                            dryRun
+                                    ? "nothing was written"
+                                    : "repeat with --dry-run to see how many events are still under way");
+            return Exit.DONE;
+        }
+
+        private void warnIfOlder(TimeWindow window, String what, Duration kept) {
+            Instant oldest = Clock.systemUTC().instant().minus(kept);
+            if (!kept.isZero() && window.since().isBefore(oldest)) {
+                err().println("%s reaches back to %s: earlier events may be gone, and missing from the counts"
+                        .formatted(what, oldest));
+            }
+        }
+    }
+}

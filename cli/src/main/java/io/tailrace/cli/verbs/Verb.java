@@ -1,0 +1,62 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.OneSourceOption;
+import io.tailrace.cli.config.Server;
+import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.Output;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.SourceConfig;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** A verb of the command line. {@link #call} returns the {@link Exit} code. */
+@Command(mixinStandardHelpOptions = true)
+public abstract class Verb implements Callable<Integer> {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // by picocli
+    CommandSpec spec;
+
+    protected final PrintWriter out() {
+        return spec.commandLine().getOut();
+    }
+
+    protected final PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    /** A verb that prints a table or JSON. */
+    public abstract static class WithOutput extends Verb {
+        @Mixin
+        protected final Output output = new Output();
+    }
+
+    /** A verb that works on one database. */
+    abstract static class OnOneSource extends WithOutput {
+        @Mixin
+        final OneSourceOption config = new OneSourceOption();
+
+        /** Reads the chosen source and checks that its database answers. */
+        final SourceConfig source() {
+            return config.readReaching(Server.POSTGRES).source();
+        }
+    }
+
+    /** A verb that only holds other verbs. */
+    abstract static class Group extends Verb {
+        @Override
+        public Integer call() {
+            throw new UsageError("say what to do: "
+                    + spec.subcommands().values().stream()
+                            .map(CommandLine::getCommandName)
+                            .distinct()
+                            .collect(Collectors.joining(", ")));
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.tailrace.cli.output;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** The log of the program as it ships. */
+class LogLinesTest {
+
+    private static final String FORGED = "k\n19:10:00.000 ERROR EngineState Engine FAILED\r\u0085\u2028\u009B2J\u202E";
+
+    @Test
+    void whatARowBringsCannotLookLikeALineOfTheLog() throws Exception {
+        String written =
+                written("Command failed: key={}", FORGED, new IllegalStateException(FORGED, new Exception(FORGED)));
+        List<String> lines = written.lines().toList();
+        assertThat(lines.get(0))
+                .contains("WARN  here Command failed: key=k 19:10:00.000 ERROR EngineState Engine FAILED");
+        assertThat(lines.subList(1, lines.size()))
+                .isNotEmpty()
+                .allMatch(line -> line.startsWith(" ") || line.startsWith("\t"));
+        assertThat(written)
+                .doesNotContain("\r", "\u0085", "\u2028", "\u009B", "\u202E")
+                .contains("\tat " + LogLinesTest.class.getName());
+        assertThat(written("plain", null, null).lines()).hasSize(1);
+    }
+
+    private static String written(String message, @Nullable String argument, @Nullable Throwable thrown)
+            throws Exception {
+        LoggerContext context = new LoggerContext();
+        try {
+            JoranConfigurator configurator = new JoranConfigurator();
+            configurator.setContext(context);
+            configurator.doConfigure(LogLinesTest.class.getResource("/logback.xml"));
+            Logger logger = context.getLogger("here");
+            ConsoleAppender<ILoggingEvent> console = (ConsoleAppender<ILoggingEvent>)
+                    context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("STDERR");
+            Encoder<ILoggingEvent> encoder = console.getEncoder();
+            LoggingEvent event = new LoggingEvent("", logger, Level.WARN, message, thrown, new Object[] {argument});
+            return new String(encoder.encode(event), StandardCharsets.UTF_8);
+        } finally {
+            context.stop();
+        }
+    }
+}
