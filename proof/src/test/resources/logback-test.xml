@@ -6,7 +6,7 @@
   </appender>
   <logger name="io.tailrace" level="WARN"/>
   <!-- Each dead letter is an error, and there are many on purpose. -->
-  <logger name="io.tailrace.router.deadletter" level="OFF"/>
+  <logger name="io.tailrace.router.flow.Parking" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="console"/>
   </root>

@@ -91,9 +91,9 @@ class ArchitectureTest {
         ROOT + "router.decode..",
         ROOT + "router.decide..",
         ROOT + "router.lane..",
-        ROOT + "router.due..",
+        ROOT + "router.state..",
         ROOT + "router.deliver..",
-        ROOT + "router.store..",
+        ROOT + "broker.store..",
     };
 
     /** Classes that may read the time of the machine or sleep, each with its reason. */

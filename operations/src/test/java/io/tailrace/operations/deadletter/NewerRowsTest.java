@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -16,11 +18,9 @@ import io.tailrace.operations.deadletter.Replay.Order;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.operations.deadletter.Replay.Report;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.lane.LaneKey;
+import io.tailrace.router.lane.LaneCodec;
 import io.tailrace.router.lane.LaneRow;
-import io.tailrace.router.lane.RowState;
 import io.tailrace.router.lane.Standing;
-import io.tailrace.router.store.LaneCodec;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -259,7 +259,7 @@ class NewerRowsTest {
     private void waiting(String key, int offset, byte @org.jspecify.annotations.Nullable [] value) {
         LaneKey lane = LaneKey.of(Topics.EVENTS, config.ceSource(), key, "row-" + offset);
         producer.send(new ProducerRecord<>(
-                changelog(), LaneCodec.parkedKey(lane, new Place(1, offset)).array(), value));
+                changelog(), lane.rowKey(new Place(1, offset)).array(), value));
         producer.flush();
     }
 

@@ -36,7 +36,8 @@ public final class Decider {
     /** Until somebody has looked at a destination for the first time. */
     static final long LOOK_MILLIS = 10;
 
-    private static final String STAGE = "decide";
+    /** Value of {@code tailrace-stage} for failures found here. */
+    public static final String STAGE = "decide";
 
     private static final int MOST_REMEMBERED = 4_096;
 
@@ -68,10 +69,9 @@ public final class Decider {
                                 Reason.NAME_INVALID, problem, situation.routes().retry(), situation));
     }
 
-    /** Whether a command may go on; empty when it may. The row in the table decides everything else. */
-    public Optional<DeadLetter> objectionTo(Decoded command) {
-        return judged(command.name(), commandNames, RowName::command)
-                .match(name -> Optional.empty(), problem -> Optional.of(objection(problem)));
+    /** Why the name of a command is invalid; empty if it is valid. The row in the table decides everything else. */
+    public Optional<String> objectionTo(Decoded command) {
+        return judged(command.name(), commandNames, RowName::command).match(name -> Optional.empty(), Optional::of);
     }
 
     /**
@@ -160,7 +160,7 @@ public final class Decider {
         if (state == Destination.State.UNKNOWN) {
             return Optional.of(new Wait(situation.now() + destinations.lookMillis(topic), topic, false));
         }
-        if (FailureClass.of(state).isEmpty()) {
+        if (state == Destination.State.WRITABLE) {
             return Optional.empty();
         }
         long wait = policy.waitAfter(situation.waits() + 1, situation.chance()).toMillis();
@@ -195,16 +195,11 @@ public final class Decider {
     private static Decision failed(Reason reason, String problem, RetryPolicy policy, Situation situation) {
         int used = situation.attempts() + 1;
         ErrorTrail error = ErrorTrail.of(reason.text(), problem);
-        boolean isRetriable = FailureClass.of(reason) == FailureClass.ROW_RETRIABLE;
-        if (!isRetriable || used >= ATTEMPTS_OF_A_RETRIABLE_ROW || policy.isExhausted(used)) {
-            return new DeadLetter(reason, used, error, STAGE);
+        if (reason != Reason.NO_ROUTE || used >= ATTEMPTS_OF_A_RETRIABLE_ROW || policy.isExhausted(used)) {
+            return new DeadLetter(reason, used, error);
         }
         long wait = policy.waitAfter(used, situation.chance()).toMillis();
         return new Retry(situation.now() + wait, used, reason, error);
-    }
-
-    private static DeadLetter objection(String problem) {
-        return new DeadLetter(Reason.NAME_INVALID, 1, ErrorTrail.of(Reason.NAME_INVALID.text(), problem), STAGE);
     }
 
     /** A record and its destination, looked at once: another look might see another state. */

@@ -8,9 +8,6 @@ import java.util.List;
 /** What is to become of a row. Nothing has happened yet. */
 public sealed interface Decision {
 
-    /** Takes the way of this decision. */
-    <T> T match(Cases<T> cases);
-
     /**
      * Deliver these records, all in one transaction.
      *
@@ -21,11 +18,6 @@ public sealed interface Decision {
         public Publish {
             records = List.copyOf(records);
         }
-
-        @Override
-        public <T> T match(Cases<T> cases) {
-            return cases.publish(this);
-        }
     }
 
     /**
@@ -35,12 +27,7 @@ public sealed interface Decision {
      * @param destination whose state is the cause
      * @param known whether the cause is known, or only not looked at yet
      */
-    record Wait(long until, String destination, boolean known) implements Decision {
-        @Override
-        public <T> T match(Cases<T> cases) {
-            return cases.await(this);
-        }
-    }
+    record Wait(long until, String destination, boolean known) implements Decision {}
 
     /**
      * The attempt failed; try again.
@@ -50,12 +37,7 @@ public sealed interface Decision {
      * @param cause why
      * @param error for the trail
      */
-    record Retry(long at, int attempts, Reason cause, ErrorTrail error) implements Decision {
-        @Override
-        public <T> T match(Cases<T> cases) {
-            return cases.retry(this);
-        }
-    }
+    record Retry(long at, int attempts, Reason cause, ErrorTrail error) implements Decision {}
 
     /**
      * Give the row up.
@@ -63,23 +45,6 @@ public sealed interface Decision {
      * @param reason why
      * @param attempts used, this one included
      * @param error for the trail
-     * @param stage which step gave it up
      */
-    record DeadLetter(Reason reason, int attempts, ErrorTrail error, String stage) implements Decision {
-        @Override
-        public <T> T match(Cases<T> cases) {
-            return cases.deadLetter(this);
-        }
-    }
-
-    /** One way for each decision. */
-    interface Cases<T> {
-        T publish(Publish decision);
-
-        T await(Wait decision);
-
-        T retry(Retry decision);
-
-        T deadLetter(DeadLetter decision);
-    }
+    record DeadLetter(Reason reason, int attempts, ErrorTrail error) implements Decision {}
 }

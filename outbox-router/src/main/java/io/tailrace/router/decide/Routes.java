@@ -38,19 +38,14 @@ public final class Routes {
 
     private final Remembered<Question, Way> ways = new Remembered<>(MOST_REMEMBERED);
 
-    private final Map<String, Rule> rules;
+    private final Map<String, Rule> rules = new HashMap<>();
     private final RoutesConfig config;
     private final RetryPolicy retry;
     private final Topics topics;
     private final List<String> subscriptions;
 
-    private Routes(
-            Map<String, Rule> rules,
-            RoutesConfig config,
-            RetryPolicy retry,
-            Topics topics,
-            List<String> subscriptions) {
-        this.rules = Map.copyOf(rules);
+    private Routes(RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions) {
+        config.rules().forEach(rule -> rules.put(rule.pattern(), rule));
         this.config = config;
         this.retry = retry;
         this.topics = topics;
@@ -68,13 +63,11 @@ public final class Routes {
             RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions, List<String> problems) {
         List<Rule> all = config.rules();
         List<List<String>> found = RouteProblems.of(all, topics, subscriptions);
-        Map<String, Rule> rules = new HashMap<>();
         for (int i = 0; i < all.size(); i++) {
             Rule rule = all.get(i);
-            rules.put(rule.pattern(), rule);
             found.get(i).forEach(problem -> problems.add("rule '%s': %s".formatted(rule.pattern(), problem)));
         }
-        return new Routes(rules, config, retry, topics, subscriptions);
+        return new Routes(config, retry, topics, subscriptions);
     }
 
     /**
@@ -122,7 +115,7 @@ public final class Routes {
     }
 
     private Way workOut(RowName name, int version) {
-        Optional<Rule> rule = ruleOf(name, version);
+        Optional<Rule> rule = considered(name, version).stream().findFirst().map(rules::get);
         Optional<Route> route = routeOf(rule, name, version);
         return new Way(rule, route, route.filter(each -> each.topics().stream().allMatch(this::isAllowed)));
     }
@@ -165,16 +158,6 @@ public final class Routes {
         return config.byDefault() == RoutesConfig.Default.CONTEXT
                 ? Optional.of(topics.defaultDestination(name.context()))
                 : Optional.empty();
-    }
-
-    private Optional<Rule> ruleOf(RowName name, int version) {
-        for (String pattern : RoutePattern.taking(name, version)) {
-            Rule rule = rules.get(pattern);
-            if (rule != null) {
-                return Optional.of(rule);
-            }
-        }
-        return Optional.empty();
     }
 
     private boolean isAllowed(String topic) {

@@ -1,8 +1,13 @@
 /**
- * The second step of a row in the router: what is to become of it. {@link io.tailrace.router.decide.Decider} answers with a
- * {@link io.tailrace.router.decide.Decision} from the row, the routes, the known state of the destinations, the clock and one draw
- * of chance; it does nothing itself and remembers nothing. {@link io.tailrace.router.decide.FailureClass} is the one table of what a
- * failure means.
+ * Decides what becomes of an event, from the routes and the known state of the destinations. Nothing here sends or stores.
+ *
+ * <table>
+ *   <caption>failures</caption>
+ *   <tr><td>malformed, invalid name, version mismatch, too large, refused, a bug while planning</td><td>dead letter at once</td></tr>
+ *   <tr><td>no route</td><td>one retry if the policy allows it, then dead letter</td></tr>
+ *   <tr><td>destination missing, forbidden, unavailable or not checked yet</td><td>waits without a limit, uses no attempt</td></tr>
+ *   <tr><td>Kafka, one of Tailrace's own topics, unusable stores</td><td>the transaction is aborted, the row is untouched</td></tr>
+ * </table>
  */
 @NullMarked
 package io.tailrace.router.decide;

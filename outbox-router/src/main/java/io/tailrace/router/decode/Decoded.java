@@ -6,8 +6,6 @@ import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +28,9 @@ public record Decoded(
         String source,
         @Nullable String orderingKey,
         Place seq) implements Decoding {
+
+    /** A hundred years: the wait that tables report for a row that never becomes due by itself. */
+    private static final long FOR_EVER_MILLIS = 3_155_760_000_000L;
 
     /** The same with other headers, from which nothing else was read. */
     public Decoded with(Headers changed) {
@@ -71,13 +72,8 @@ public record Decoded(
         return record.headers().text(HeaderName.CONTROL).orElse("");
     }
 
-    @Override
-    public <T> T match(Function<Decoded, T> decoded, Function<Malformed, T> malformed) {
-        return decoded.apply(this);
-    }
-
-    @Override
-    public void handle(Consumer<Decoded> decoded, Consumer<Malformed> malformed) {
-        decoded.accept(this);
+    /** Whether the row waits for an operator or a deployment, and not for an instant. */
+    public boolean waitsForEver() {
+        return waitMillis() >= FOR_EVER_MILLIS;
     }
 }

@@ -8,7 +8,6 @@ import static io.tailrace.contract.header.HeaderName.WAIT;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records of one topic. Total: every record is decoded or malformed, none is an exception. Stateless.
@@ -46,10 +46,6 @@ public final class Decoder {
             Kind.EARLY, List.of(WAIT),
             Kind.DONE, List.of(TURN),
             Kind.DEAD, List.of(TURN)));
-
-    private static final Set<HeaderName> PLACES = EnumSet.of(PLACE);
-
-    private static final Set<HeaderName> TEXTS = EnumSet.of(CONTROL);
 
     private static final String CAPTURE = "capture";
 
@@ -84,9 +80,9 @@ public final class Decoder {
         Headers headers = record.headers();
         Optional<Kind> kind = headers.kind().filter(kinds::contains);
         if (kind.isEmpty()) {
-            return malformed(record, "kind '%s' does not belong here".formatted(text(headers, HeaderName.KIND)));
+            return malformed(record, "kind '%s' does not belong here".formatted(record.text(HeaderName.KIND)));
         }
-        if (headers.text(HeaderName.REASON).isPresent() && (isRaw || isAPart(headers, kind.get()))) {
+        if (headers.text(HeaderName.REASON).isPresent() && (isRaw || isAPart(record, kind.get()))) {
             return flaggedByTheEngine(record, kind.get());
         }
         Optional<String> problem = problemOf(record, kind.get());
@@ -97,9 +93,9 @@ public final class Decoder {
                 .<Decoding>map(seq -> new Decoded(
                         record,
                         kind.get(),
-                        text(headers, HeaderName.CE_ID),
-                        text(headers, HeaderName.CE_TYPE),
-                        text(headers, HeaderName.CE_SOURCE),
+                        record.text(HeaderName.CE_ID),
+                        record.text(HeaderName.CE_TYPE),
+                        record.text(HeaderName.CE_SOURCE),
                         headers.text(HeaderName.CE_PARTITIONKEY).orElse(null),
                         seq))
                 .orElseGet(() -> malformed(record, "tailrace-seq is missing or is no place"));
@@ -107,19 +103,12 @@ public final class Decoder {
 
     /** A record that brings about a bug: there is nothing to be done with it but to park it and say so. */
     public static Malformed givenUp(RawRecord record, ErrorTrail bug) {
-        return new Malformed(
-                record,
-                rowIdOf(record),
-                Reason.TIMER_ERROR,
-                bug,
-                "route",
-                record.headers().kind().flatMap(kind -> seqOf(record, kind)).orElse(null));
+        return new Malformed(record, rowIdOf(record), Reason.TIMER_ERROR, bug, "route", readableSeq(record));
     }
 
     private static Optional<String> problemOf(RawRecord record, Kind kind) {
         Headers headers = record.headers();
-        Bytes key = record.key();
-        if (key == null) {
+        if (record.key() == null) {
             return Optional.of("the record has no key");
         }
         for (HeaderName name : List.of(HeaderName.CE_ID, HeaderName.CE_TYPE, HeaderName.CE_SOURCE)) {
@@ -140,12 +129,11 @@ public final class Decoder {
     }
 
     private static boolean isReadable(Headers headers, HeaderName name) {
-        if (PLACES.contains(name)) {
-            return headers.place(name).isPresent();
-        }
-        return TEXTS.contains(name)
-                ? headers.text(name).isPresent()
-                : headers.number(name).isPresent();
+        return switch (name) {
+            case PLACE -> headers.place(name).isPresent();
+            case CONTROL -> headers.text(name).isPresent();
+            default -> headers.number(name).isPresent();
+        };
     }
 
     /** In a raw topic the engine wrote the epoch and the record itself stands at the offset; anywhere else both are written down. */
@@ -154,7 +142,7 @@ public final class Decoder {
         if (whole.isPresent() || !isRawKind(kind)) {
             return whole;
         }
-        return Place.parse(text(record.headers(), HeaderName.SEQ) + ":" + record.offset());
+        return Place.parse(record.text(HeaderName.SEQ) + ":" + record.offset());
     }
 
     private static boolean isRawKind(Kind kind) {
@@ -165,12 +153,15 @@ public final class Decoder {
      * Of what the engine gave up, or what did not fit, the record holds only a part: to replay it, or to deliver it from a lane, would deliver
      * less than was committed. Executors read an omitted payload themselves.
      */
-    private boolean isAPart(Headers headers, Kind kind) {
+    private boolean isAPart(RawRecord record, Kind kind) {
         boolean isForExecutors = kinds.contains(Kind.DEAD);
-        boolean isCutShort = text(headers, HeaderName.STAGE).equals(CAPTURE)
+        boolean isCutShort = record.text(HeaderName.STAGE).equals(CAPTURE)
                 || !isForExecutors
-                        && headers.reason().filter(Reason.TOO_LARGE::equals).isPresent()
-                        && text(headers, HeaderName.PAYLOAD).equals("omitted");
+                        && record.headers()
+                                .reason()
+                                .filter(Reason.TOO_LARGE::equals)
+                                .isPresent()
+                        && record.text(HeaderName.PAYLOAD).equals("omitted");
         return (kind == Kind.REPLAY || kind == Kind.EVENT) && isCutShort;
     }
 
@@ -180,7 +171,7 @@ public final class Decoder {
                 record,
                 rowIdOf(record),
                 headers.reason().orElse(Reason.MALFORMED),
-                ErrorTrail.of(text(headers, HeaderName.ERROR_CLASS), text(headers, HeaderName.ERROR_MESSAGE)),
+                ErrorTrail.of(record.text(HeaderName.ERROR_CLASS), record.text(HeaderName.ERROR_MESSAGE)),
                 headers.text(HeaderName.STAGE).orElse(CAPTURE),
                 seqOf(record, kind).orElse(null));
     }
@@ -192,7 +183,7 @@ public final class Decoder {
                 Reason.MALFORMED,
                 ErrorTrail.of("Malformed", problem),
                 "decode",
-                record.headers().kind().flatMap(kind -> seqOf(record, kind)).orElse(null));
+                readableSeq(record));
     }
 
     private static String rowIdOf(RawRecord record) {
@@ -202,7 +193,7 @@ public final class Decoder {
                 .orElseGet(record::origin);
     }
 
-    private static String text(Headers headers, HeaderName name) {
-        return headers.text(name).orElse("");
+    private static @Nullable Place readableSeq(RawRecord record) {
+        return record.headers().kind().flatMap(kind -> seqOf(record, kind)).orElse(null);
     }
 }

@@ -3,7 +3,7 @@ package io.tailrace.router.decode;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import java.util.Objects;
+import io.tailrace.contract.record.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +25,17 @@ public record RawRecord(
         @Nullable Bytes value,
         Headers headers) {
 
-    public RawRecord {
-        Objects.requireNonNull(topic, "topic");
-        Objects.requireNonNull(headers, "headers");
+    public boolean is(Kind kind) {
+        return text(HeaderName.KIND).equals(kind.text());
+    }
+
+    public boolean has(HeaderName name) {
+        return headers.text(name).isPresent();
+    }
+
+    /** The value of a header; empty if it is missing. */
+    public String text(HeaderName name) {
+        return headers.text(name).orElse("");
     }
 
     /** The same row with other headers. */

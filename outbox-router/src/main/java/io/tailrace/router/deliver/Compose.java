@@ -132,4 +132,24 @@ public final class Compose {
         }
         return headers;
     }
+
+    /**
+     * Turns a control record or an answer into a command record. The executor reads the rest from the row.
+     *
+     * @param at when it is due, in milliseconds since the epoch
+     */
+    public static RawRecord carrier(Decoded about, long at) {
+        RawRecord record = about.record();
+        boolean hasPayload = about.kind() != Kind.CONTROL;
+        var headers = record.headers().toBuilder()
+                .remove(HeaderName.CONTROL)
+                .remove(HeaderName.WAIT)
+                .put(HeaderName.KIND, Kind.COMMAND.text())
+                .put(HeaderName.SEQ, about.seq().text())
+                .put(HeaderName.NOT_BEFORE, at);
+        if (!hasPayload) {
+            headers.put(HeaderName.PAYLOAD, "omitted");
+        }
+        return record.with(headers.build());
+    }
 }

@@ -1,6 +1,6 @@
 /**
- * What leaves the router, composed header by header: routed events, due commands, released and buried rows, the record that shows a
- * waiting row. Key and value are those of the row, untouched; only the delivery headers differ.
+ * Composes the router's output: routed events, dispatched rows, dead letters and audit copies. Secrets are removed from the last two.
+ * Nothing here sends or stores.
  */
 @NullMarked
 package io.tailrace.router.deliver;

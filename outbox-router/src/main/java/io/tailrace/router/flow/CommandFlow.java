@@ -1,32 +1,30 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.router.deadletter.Letter;
-import io.tailrace.router.deadletter.Parking;
-import io.tailrace.router.deadletter.Verdict;
 import io.tailrace.router.decide.Decider;
 import io.tailrace.router.decode.Decoded;
 import io.tailrace.router.decode.Decoder;
 import io.tailrace.router.decode.Malformed;
 import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.deliver.Compose;
-import io.tailrace.router.due.Due;
-import io.tailrace.router.due.DueClock;
 import io.tailrace.router.lane.Change;
 import io.tailrace.router.lane.Heard;
 import io.tailrace.router.lane.LaneEvent;
-import io.tailrace.router.redact.Redaction;
+import io.tailrace.router.lane.LaneRow;
+import io.tailrace.router.state.Agenda;
+import io.tailrace.router.state.Due;
+import io.tailrace.router.state.DueClock;
+import io.tailrace.router.state.Epochs;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,41 +32,28 @@ import org.jspecify.annotations.Nullable;
  * What the router must give up is not parked here: its row is the truth about it, so it is sent to be stamped DEAD, and the answer
  * brings the dead letter.
  */
-public final class CommandFlow {
+final class CommandFlow {
 
     private static final Decoder RAW = Decoder.ofRaw(Kind.COMMAND, Kind.CONTROL);
 
     private static final Decoder CARRIED = Decoder.ofReturned(Kind.COMMAND);
 
-    private final Surroundings around;
-    private final Decider decider;
-    private final Parking parking;
-    private final Redaction redaction;
+    private final Surroundings task;
+    private final Subscriptions subscriptions;
+    /** Has the same commands once they are stamped. */
     private final SubscriptionFlow subscription;
-    private final Map<String, SubscriptionFlow> ofEvents;
+
+    private final Parking parking;
+    private final Epochs epochs;
     private final String dueTopic;
 
-    /**
-     * @param redaction which tells whose secrets are to go
-     * @param subscription the same commands once they were stamped
-     * @param ofEvents those whose events the tables speak of, by name
-     * @param dueTopic where due commands go
-     */
-    public CommandFlow(
-            Surroundings around,
-            Decider decider,
-            Parking parking,
-            Redaction redaction,
-            SubscriptionFlow subscription,
-            List<SubscriptionFlow> ofEvents,
-            String dueTopic) {
-        this.around = around;
-        this.decider = decider;
-        this.parking = parking;
-        this.redaction = redaction;
-        this.subscription = subscription;
-        this.ofEvents = ofEvents.stream().collect(Collectors.toUnmodifiableMap(SubscriptionFlow::name, each -> each));
-        this.dueTopic = dueTopic;
+    CommandFlow(Surroundings task, Subscriptions subscriptions) {
+        this.task = task;
+        this.subscriptions = subscriptions;
+        this.subscription = subscriptions.serve(Topics.COMMANDS);
+        this.parking = subscription.parking;
+        this.epochs = new Epochs(task.past);
+        this.dueTopic = task.topics.commands();
     }
 
     /** A command row as it was committed, or word of a change to one. */
@@ -92,8 +77,10 @@ public final class CommandFlow {
     }
 
     private Deed scheduleOrBury(Decoded command) {
-        return decider.objectionTo(command)
-                .map(letter -> bury(command.record(), command.seq(), letter.reason(), letter.error(), letter.stage()))
+        return task.decider
+                .objectionTo(command)
+                .map(problem -> ErrorTrail.of(Reason.NAME_INVALID.text(), problem))
+                .map(error -> bury(command.record(), command.seq(), Reason.NAME_INVALID, error, Decider.STAGE))
                 .orElseGet(() -> schedule(command, command.record(), command.notBefore(), false));
     }
 
@@ -105,11 +92,11 @@ public final class CommandFlow {
      * @param isChange whether the row was there before: what waits of it is replaced, or goes
      */
     private Deed schedule(Decoded command, RawRecord record, long at, boolean isChange) {
-        long now = around.clock().millis();
-        DueClock clock = around.agenda().clock();
+        long now = task.now();
+        DueClock clock = task.agenda.clock();
         long committed = committedAt(record, now);
         boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
-        boolean isAtOnce = isDue && !around.agenda().isDue(clock.limit(now));
+        boolean isAtOnce = isDue && !task.agenda.isDue(clock.limit(now));
         if (isAtOnce && !isChange) {
             return routeOrPark(record, at);
         }
@@ -117,16 +104,17 @@ public final class CommandFlow {
         Due.Command wanted = new Due.Command(position, command.seq(), command.turn(), command.rowId(), record);
         // An overdue row goes even if a higher turn of it waits: a failover may have lost that turn.
         boolean isOverdue = isChange && command.act().equals("wake");
-        if (!isOverdue && around.agenda().covers(wanted, isChange)) {
+        if (!isOverdue && task.agenda.covers(wanted, isChange)) {
             return Deed.NONE;
         }
         if (isAtOnce) {
             return routeOrPark(record, at).then(forget(command));
         }
+        Deed add = Deed.run(() -> task.agenda.add(wanted));
         if (at <= now) {
-            return Deed.add(wanted).then(isDue ? () -> clock.queued(position) : () -> clock.catchUp(committed, now));
+            return add.then(isDue ? () -> clock.queued(position) : () -> clock.catchUp(committed, now));
         }
-        return at == Router.NOTHING_DUE ? Deed.NONE.then(forget(command)) : Deed.add(wanted);
+        return at == Agenda.NOTHING_DUE ? Deed.run(forget(command)) : add;
     }
 
     /** The commit time of a raw record, rounded up as run_at is. */
@@ -136,7 +124,7 @@ public final class CommandFlow {
 
     /** What waits of a row, and its payload with it. */
     private Runnable forget(Decoded command) {
-        return () -> around.agenda().forget(command.source(), command.rowId());
+        return () -> task.agenda.forget(command.source(), command.rowId());
     }
 
     private Deed routeOrPark(RawRecord record, long dueAt) {
@@ -145,17 +133,17 @@ public final class CommandFlow {
 
     /** Executors take the epoch of a place from the seq. With an older epoch the command would overtake waiting rows. */
     private Deed route(Decoded command, long dueAt) {
-        Place seq = around.past().epochs().current(command.source(), command.seq());
+        Place seq = epochs.current(command.source(), command.seq());
         return Deed.send(Compose.due(command, seq, dueTopic), () -> {
-            around.past().epochs().dispatched(command.source(), seq);
-            around.metrics().due(Topics.COMMANDS, lateness(dueAt));
+            epochs.dispatched(command.source(), seq);
+            task.metrics.due(Topics.COMMANDS, lateness(dueAt));
         });
     }
 
     /** What was due before it was committed is late by what we took, which the engine's lag shows, not by its run_at. */
     private Duration lateness(long dueAt) {
         boolean wasScheduled = dueAt > 0;
-        return wasScheduled ? Duration.ofMillis(Math.max(0, around.clock().millis() - dueAt)) : Duration.ZERO;
+        return wasScheduled ? Duration.ofMillis(Math.max(0, task.now() - dueAt)) : Duration.ZERO;
     }
 
     private Deed change(Decoded control) {
@@ -167,7 +155,11 @@ public final class CommandFlow {
                 place.map(at -> cancelled(control, at))
                         .orElseGet(() -> checkingStop(
                                 control,
-                                redaction.cancelNote(control).map(Deed::send).orElse(Deed.NONE)))
+                                task.rules
+                                        .redaction()
+                                        .cancelNote(control)
+                                        .map(Deed::send)
+                                        .orElse(Deed.NONE)))
                         .then(forget(control));
             case "reschedule", "run-now" -> retime(control, LaneEvent.Kind.RETIMED, control.notBefore());
             // Rows that are overdue by their table and that nobody seems to have.
@@ -175,7 +167,7 @@ public final class CommandFlow {
             case "requeue" -> requeue(control);
             case "skip" -> place.map(at -> skipped(control, at)).orElse(Deed.NONE);
             case "run-event-now" -> runEvent(control);
-            default -> Words.unknown(control, parking);
+            default -> parking.unknown(control);
         };
     }
 
@@ -185,19 +177,17 @@ public final class CommandFlow {
      */
     private Deed retime(Decoded control, LaneEvent.Kind kind, long at) {
         return control.place()
-                .map(place -> Deed.settle(hear(control, kind, place, at)))
-                .orElseGet(() -> schedule(control, Carrier.of(control, at), at, true))
-                .then(() -> around.past()
-                        .finished()
-                        .reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
+                .map(place -> tellLane(control, kind, place, at))
+                .orElseGet(() -> schedule(control, Compose.carrier(control, at), at, true))
+                .then(() -> task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
     }
 
     /** A dead one is cancelled when its letter is discarded. */
     private Deed cancelled(Decoded control, Place at) {
         return subscription.isHalted(control, at)
-                ? Deed.settle(hear(control, LaneEvent.Kind.SKIPPED, at, 0))
-                        .then(() -> subscription.over(control, control.turn()))
-                : Deed.settle(hear(control, LaneEvent.Kind.HURRIED, at, 0));
+                ? tellLane(control, LaneEvent.Kind.SKIPPED, at, 0)
+                        .then(() -> subscription.finish(control, control.turn()))
+                : tellLane(control, LaneEvent.Kind.HURRIED, at, 0);
     }
 
     /**
@@ -206,21 +196,18 @@ public final class CommandFlow {
      */
     private Deed skipped(Decoded control, Place at) {
         LaneEvent.Kind kind = subscription.isHalted(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RETIMED;
-        return Deed.settle(hear(control, kind, at, 0)).then(() -> subscription.over(control, control.turn() - 1));
+        return tellLane(control, kind, at, 0).then(() -> subscription.finish(control, control.turn() - 1));
     }
 
     private Deed woken(Decoded control) {
         return checkingStop(
-                control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.overdue(control)));
+                control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.checkHead(control)));
     }
 
     /** Also asks the table about the row at which the key is stopped, if it is: a failover may have lost that row's death. */
     private Deed checkingStop(Decoded control, Deed deed) {
         // A row without a place comes after all rows of its lane.
-        return subscription
-                .whereItStops(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE)))
-                .map(deed::and)
-                .orElse(deed);
+        return deed.and(subscription.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
     }
 
     /**
@@ -228,14 +215,10 @@ public final class CommandFlow {
      * ordering key. If that subscription is not configured any more, it waits until it is back.
      */
     private Deed runEvent(Decoded control) {
-        SubscriptionFlow flow = control.record()
-                .headers()
-                .text(HeaderName.SUBSCRIPTION)
-                .map(ofEvents::get)
-                .orElse(null);
-        return flow == null
+        SubscriptionFlow flow = subscriptions.served(control.record().text(HeaderName.SUBSCRIPTION));
+        return flow == null || flow == subscription
                 ? Deed.NONE
-                : control.place().map(place -> flow.letGo(control, place)).orElse(Deed.NONE);
+                : control.place().map(place -> flow.resume(control, place)).orElse(Deed.NONE);
     }
 
     /**
@@ -245,55 +228,42 @@ public final class CommandFlow {
     private Deed requeue(Decoded control) {
         Optional<Place> place = control.place();
         if (place.isEmpty()) {
-            return schedule(control, Carrier.of(control, 0), 0, true).and(parking.tombstone(control));
+            return schedule(control, Compose.carrier(control, 0), 0, true).and(parking.tombstone(control));
         }
-        Change change = hear(asReplay(control), LaneEvent.Kind.REPLAYED, place.get(), 0);
-        Deed deed = Deed.settle(change);
-        boolean isNews = change.heard() == Heard.CHANGED || subscription.hasBeenTold(control, place.get());
-        return isNews ? deed.and(parking.tombstone(control)) : deed;
+        Change change = hear(control, LaneEvent.Kind.REPLAYED, place.get(), 0);
+        LaneRow known = subscription.stored(control, place.get());
+        boolean executorWasFaster = known != null
+                && known.state() != RowState.HALTED
+                && known.standing().turn() == control.turn()
+                && !known.record().is(Kind.REPLAY);
+        boolean isNews = change.heard() == Heard.CHANGED || executorWasFaster;
+        return subscription.settle(change).and(isNews ? parking.tombstone(control) : Deed.NONE);
+    }
+
+    private Deed tellLane(Decoded control, LaneEvent.Kind kind, Place place, long at) {
+        return subscription.settle(hear(control, kind, place, at));
     }
 
     private Change hear(Decoded control, LaneEvent.Kind kind, Place place, long at) {
-        LaneEvent event = new LaneEvent(kind, place, control.turn(), at, 0, 0, withoutPayload(control));
-        return subscription.hear(control, event);
-    }
-
-    private static RawRecord withoutPayload(Decoded control) {
         RawRecord record = control.record();
-        return record.with(record.headers().toBuilder()
-                .put(HeaderName.SEQ, control.seq().text())
-                .put(HeaderName.PAYLOAD, "omitted")
-                .build());
-    }
-
-    private static Decoded asReplay(Decoded control) {
-        RawRecord record = control.record();
-        return new Decoded(
-                record.with(record.headers().with(HeaderName.KIND, Kind.REPLAY.text())),
-                Kind.REPLAY,
-                control.rowId(),
-                control.name(),
-                control.source(),
-                control.orderingKey(),
-                control.seq());
+        Headers.Builder headers = record.headers().toBuilder();
+        if (kind == LaneEvent.Kind.REPLAYED) {
+            headers.put(HeaderName.KIND, Kind.REPLAY.text());
+        }
+        headers.put(HeaderName.SEQ, control.seq().text()).put(HeaderName.PAYLOAD, "omitted");
+        LaneEvent event = new LaneEvent(kind, place, control.turn(), at, 0, 0, record.with(headers.build()));
+        return task.lanes.hear(subscription.laneOf(control), event, task.now());
     }
 
     /** Only what names a row can be stamped; the rest is parked here. */
     Deed park(Malformed malformed) {
         RawRecord record = malformed.record();
-        Optional<Kind> kind = record.headers().kind();
-        if (kind.filter(Kind.CONTROL::equals).isPresent()) {
-            return Words.unreadable(malformed, parking);
+        if (record.is(Kind.CONTROL)) {
+            return parking.unreadable(malformed);
         }
-        if (kind.filter(Kind.COMMAND::equals).isPresent()
-                && record.headers().text(HeaderName.CE_ID).isPresent()) {
-            return bury(record, malformed.seq(), malformed.reason(), malformed.error(), malformed.stage());
-        }
-        Letter letter = parking.letter(
-                record,
-                malformed.rowId(),
-                new Verdict(malformed.reason(), 1, malformed.error(), malformed.stage(), malformed.seq()));
-        return Deed.send(letter.record(), () -> parking.parked(letter));
+        return record.is(Kind.COMMAND) && record.has(HeaderName.CE_ID)
+                ? bury(record, malformed.seq(), malformed.reason(), malformed.error(), malformed.stage())
+                : parking.letter(malformed, 1);
     }
 
     private Deed bury(RawRecord record, @Nullable Place seq, Reason reason, ErrorTrail error, String stage) {

@@ -1,32 +1,24 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.due.Due;
-import io.tailrace.router.lane.Change;
+import io.tailrace.router.lane.Budget;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
- * What is to be done about a record: complete, and not begun. All that could fail for a reason that lies in the row has been read,
- * decided and composed by now; nothing has been sent or written. {@link Router} does it.
+ * The complete plan for a record. Everything that can fail because of the row has happened; nothing is sent or written yet.
  *
- * @param records to be sent, in this order
- * @param due for the agenda, null when there is nothing
- * @param change of a lane, null when there is none
- * @param after once the rest is done: what has gone is written into the memory of the past, which is a store of the task like the lanes
- *     and so part of the same transaction; then it is counted and said
+ * @param records sent first, in this order
+ * @param laneChange settled second; it may dispatch more rows
+ * @param after run last: writes to the other stores, metrics and log lines
  */
-record Deed(
-        List<Outgoing> records, @Nullable Due due, @Nullable Change change, Runnable after) {
+record Deed(List<Outgoing> records, Consumer<Budget> laneChange, Runnable after) {
 
-    private static final Runnable SILENTLY = () -> {};
-
-    /** Nothing. */
-    static final Deed NONE = new Deed(List.of(), null, null, SILENTLY);
+    static final Deed NONE = new Deed(List.of(), budget -> {}, () -> {});
 
     static Deed send(List<Outgoing> records, Runnable after) {
-        return new Deed(records, null, null, after);
+        return new Deed(records, NONE.laneChange, after);
     }
 
     static Deed send(Outgoing record, Runnable after) {
@@ -34,33 +26,31 @@ record Deed(
     }
 
     static Deed send(Outgoing record) {
-        return send(record, SILENTLY);
+        return send(record, NONE.after);
     }
 
-    static Deed add(Due due) {
-        return new Deed(List.of(), due, null, SILENTLY);
+    static Deed run(Runnable after) {
+        return send(List.of(), after);
     }
 
-    static Deed settle(Change change) {
-        return NONE.and(change);
+    /** Joins two plans, phase by phase. */
+    Deed and(Deed other) {
+        List<Outgoing> all = new ArrayList<>(records);
+        all.addAll(other.records);
+        return new Deed(all, laneChange.andThen(other.laneChange), after).then(other.after);
     }
 
-    /** Sends this as well. */
-    Deed and(Outgoing record) {
-        return new Deed(Stream.concat(records.stream(), Stream.of(record)).toList(), due, change, after);
-    }
-
-    /** Settles this as well; there is one change at most. */
-    Deed and(Change settled) {
-        return new Deed(records, due, settled, after);
-    }
-
-    /** And when all is done, this. */
     Deed then(Runnable more) {
-        Runnable both = () -> {
+        return new Deed(records, laneChange, () -> {
             after.run();
             more.run();
-        };
-        return new Deed(records, due, change, both);
+        });
+    }
+
+    /** Carries out the plan. An exception aborts the task's transaction. */
+    void perform(Consumer<Outgoing> output, Budget budget) {
+        records.forEach(output);
+        laneChange.accept(budget);
+        after.run();
     }
 }

@@ -4,27 +4,25 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.router.decode.Decoder;
 import io.tailrace.router.decode.Malformed;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.deliver.Outbound;
-import io.tailrace.router.due.Agenda;
-import io.tailrace.router.due.Due;
-import io.tailrace.router.due.DueClock;
+import io.tailrace.router.deliver.Outgoing;
 import io.tailrace.router.lane.Budget;
-import io.tailrace.router.lane.Change;
-import io.tailrace.router.lane.Releaser;
+import io.tailrace.router.lane.ByteStore;
+import io.tailrace.router.observe.TaskLanes;
+import io.tailrace.router.state.Agenda;
+import io.tailrace.router.state.Due;
+import io.tailrace.router.state.DueClock;
+import io.tailrace.router.state.LatestInstant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The router of one task: takes its records and its ticks, one at a time. What is due fires before a record is looked at, so that a
  * row that was waiting is never overtaken by one that has just come.
- *
- * <p>Flows plan, and this is the one place that does what they have planned: it sends, writes and settles. So a row at which something
- * is thrown can be given up as long as its plan is made ({@link GiveUp}), and from then on everything is done or nothing is.
  */
 public final class Router {
 
@@ -43,11 +41,6 @@ public final class Router {
 
     private static final long MILLIS_PER_TICK = 15;
 
-    /** Until it is looked again whether a subscription is back: as long as it has been missed, within these. */
-    private static final long SHORTEST_ABSENCE_MILLIS = 60_000;
-
-    private static final long LONGEST_ABSENCE_MILLIS = 24 * 3_600_000L;
-
     /**
      * Plans what is to be done about the records of one topic.
      *
@@ -56,44 +49,40 @@ public final class Router {
      */
     private record Intake(Function<RawRecord, Deed> plan, Function<Malformed, Deed> park) {}
 
-    private final Surroundings around;
-    private final Outbound outbound;
-    private final GiveUp giveUp;
-    private final Map<String, Intake> intakes;
-    private final Map<String, Releaser> releasers;
+    /** The stores of a task. */
+    public record Stores(ByteStore lanes, ByteStore rows, ByteStore due, ByteStore past) {}
+
+    private final Surroundings task;
+    private final Map<String, Intake> intakes = new HashMap<>();
+    private final EventFlow events;
     private final CommandFlow commands;
+    private final Subscriptions subscriptions;
     private final DueClock dueClock;
+    private final LatestInstant latest;
     private final Topics topics;
     private boolean hasBegun;
     private boolean mayBeTorn;
 
-    /** @param subscriptions those of events, and that of commands */
+    /**
+     * @param output sends a record in the transaction that also commits the input's offset and the stores
+     * @param isSystemic whether an exception comes from Kafka or the stores; no row is given up for those
+     */
     public Router(
-            Topics topics,
-            Surroundings around,
-            Outbound outbound,
-            GiveUp giveUp,
-            EventFlow events,
-            CommandFlow commands,
-            List<SubscriptionFlow> subscriptions) {
-        this.around = around;
-        this.outbound = outbound;
-        this.giveUp = giveUp;
-        this.commands = commands;
-        this.dueClock = around.agenda().clock();
-        this.topics = topics;
-        Map<String, Intake> intake = new HashMap<>();
-        intake.put(topics.rawEvents(), new Intake(events::arrived, events::parkOnArrival));
-        intake.put(topics.rawCommands(), new Intake(commands::arrived, commands::park));
-        intake.put(topics.retry(Topics.EVENTS), new Intake(events::returned, events::parkOnArrival));
-        Map<String, Releaser> release = new HashMap<>();
-        release.put(Topics.EVENTS, releaser(events));
-        for (SubscriptionFlow each : subscriptions) {
-            intake.put(topics.retry(each.name()), new Intake(each::answered, each::park));
-            release.put(each.name(), releaser(each));
-        }
-        this.intakes = Map.copyOf(intake);
-        this.releasers = Map.copyOf(release);
+            Assembly assembly,
+            Stores stores,
+            TaskLanes counts,
+            Consumer<Outgoing> output,
+            Predicate<Throwable> isSystemic) {
+        this.task = new Surroundings(assembly, stores, counts, output, isSystemic);
+        this.events = new EventFlow(task);
+        this.subscriptions = new Subscriptions(task, assembly.subscriptions());
+        this.commands = new CommandFlow(task, subscriptions);
+        this.dueClock = task.agenda.clock();
+        this.latest = new LatestInstant(stores.past());
+        this.topics = assembly.topics();
+        intakes.put(topics.rawEvents(), new Intake(events::arrived, events::park));
+        intakes.put(topics.rawCommands(), new Intake(commands::arrived, commands::park));
+        intakes.put(topics.retry(Topics.EVENTS), new Intake(this::returned, events::park));
     }
 
     /** The stores are not written in transactions: what a crash has left of a change is made whole before anything is done. */
@@ -103,27 +92,39 @@ public final class Router {
 
     /** A record was read. */
     public void take(RawRecord record) {
-        Intake intake = intakes.get(record.topic());
-        if (intake == null) {
-            throw new IllegalStateException(
-                    "topic %s is read, but no flow takes it; the topology and the flows disagree"
-                            .formatted(record.topic()));
-        }
         look();
+        Intake intake = intakes.computeIfAbsent(record.topic(), this::answersOn);
         if (dueClock.isCatchingUp()) {
             followBacklog(record);
         }
         Budget budget = budget(ROWS_PER_RECORD, MILLIS_PER_RECORD);
         fire(budget);
-        Deed deed = giveUp.unless(
+        Deed deed = task.planOr(
                 () -> intake.plan().apply(record), bug -> intake.park().apply(Decoder.givenUp(record, bug)));
-        perform(deed, budget);
+        deed.perform(task.output, budget);
+    }
+
+    /** Serves every subscription that answers, also one that only other routers are configured with. */
+    private Intake answersOn(String topic) {
+        String[] parts = topic.split("\\.", -1);
+        if (parts.length != 3 || !topic.equals(topics.retry(parts[1]))) {
+            throw new IllegalStateException(
+                    "topic %s is read, but no flow takes it; the topology and the flows disagree".formatted(topic));
+        }
+        SubscriptionFlow flow = subscriptions.serve(parts[1]);
+        return new Intake(flow::answered, flow::park);
+    }
+
+    private Deed returned(RawRecord record) {
+        return Subscriptions.isForgetRequest(record)
+                ? Deed.run(() -> subscriptions.forget(record))
+                : events.returned(record);
     }
 
     private void followBacklog(RawRecord record) {
         boolean isCommand = record.topic().equals(topics.rawCommands());
         if (isCommand || record.topic().equals(topics.rawEvents())) {
-            long now = around.clock().millis();
+            long now = task.now();
             dueClock.read(CommandFlow.committedAt(record, now), isCommand, now);
         }
     }
@@ -141,101 +142,64 @@ public final class Router {
 
     /** Before anything is done: stores can be written now, and not yet when the task is opened. */
     private void look() {
-        long now = around.clock().millis();
+        long now = task.now();
         if (!hasBegun) {
             hasBegun = true;
             begin(now);
         }
-        long back = around.past().latest().passed(now);
+        long back = latest.passed(now);
         if (back > 0) {
             LOG.warn(
                     "Clock is behind the last one that this task has seen; what waits is looked at again: behindMs={}",
                     back);
-            around.lanes().wakeAll(any -> true, now);
-            around.agenda().clockWasSetBack(now, this::admitted);
+            task.lanes.wakeAll(any -> true, now);
+            task.agenda.clockWasSetBack(now, this::admitted);
         }
     }
 
     private void begin(long now) {
-        around.agenda().begin();
+        task.agenda.begin();
         dueClock.opened(now);
         if (mayBeTorn) {
-            int torn = around.lanes().mend(now);
+            int torn = task.lanes.mend(now);
             if (torn > 0) {
                 LOG.warn(
                         "Lanes were inconsistent after a crash and are repaired; some of their rows may be delivered twice: lanes={}",
                         torn);
             }
         }
-        for (String subscription : around.past().absent().names()) {
-            if (releasers.containsKey(subscription)) {
-                around.past().absent().remove(subscription);
-                around.lanes().wakeAll(key -> key.x().equals(subscription), now);
-            }
-        }
+        subscriptions.begin();
     }
 
     private void fire(Budget budget) {
-        long now = around.clock().millis();
-        dueClock.fire(now, budget, due -> due.handle(wake -> wake(wake, now, budget), command -> due(command, budget)));
+        long now = task.now();
+        dueClock.fire(now, budget, due -> {
+            if (due instanceof Due.Wake wake) {
+                wake(wake, now, budget);
+            } else {
+                Due.Command command = admitted((Due.Command) due);
+                task.planOr(() -> commands.due(command), bug -> commands.giveUp(command, bug))
+                        .perform(task.output, budget);
+            }
+        });
     }
 
     private void wake(Due.Wake wake, long now, Budget budget) {
-        Releaser releaser = releasers.get(wake.lane().x());
-        if (releaser == null) {
-            around.lanes()
-                    .postpone(
-                            wake.lane(), wake.at(), now + untilBack(wake.lane().x(), now));
+        String channel = wake.lane().x();
+        LaneFlow flow = channel.equals(Topics.EVENTS) ? events : subscriptions.served(channel);
+        if (flow == null) {
+            subscriptions.postpone(wake, now);
         } else {
-            around.lanes().wake(wake.lane(), wake.at(), now, releaser, budget);
+            task.lanes.wake(wake.lane(), wake.at(), now, flow, budget);
         }
-    }
-
-    /** A subscription was taken out of the configuration over waiting rows: they wait until it is back. */
-    private long untilBack(String subscription, long now) {
-        if (around.past().absent().isNews(subscription)) {
-            LOG.warn(
-                    "Rows wait for a subscription that is not configured; they go on once it is again, or are deleted by 'tailrace subscriptions forget': subscription={}",
-                    subscription);
-        }
-        long missed = around.past().absent().missedFor(subscription, now);
-        return Math.min(LONGEST_ABSENCE_MILLIS, Math.max(SHORTEST_ABSENCE_MILLIS, missed));
-    }
-
-    private void due(Due.Command stored, Budget budget) {
-        Due.Command command = admitted(stored);
-        perform(giveUp.unless(() -> commands.due(command), bug -> commands.giveUp(command, bug)), budget);
     }
 
     /** It may have been stored under a higher limit. */
     private Due.Command admitted(Due.Command stored) {
-        return stored.with(around.door().admit(stored.record()));
-    }
-
-    /** Rows of a lane are attempted while it is settled; what they leave on other lanes goes with a later tick. */
-    private Releaser releaser(Attempts attempts) {
-        return (lane, row) -> {
-            Attempt attempt = giveUp.unless(() -> attempts.attempt(lane, row), bug -> attempts.giveUp(lane, row, bug));
-            perform(attempt.deed(), Budget.NONE);
-            return attempt.outcome();
-        };
-    }
-
-    private void perform(Deed deed, Budget budget) {
-        deed.records().forEach(outbound::send);
-        Due due = deed.due();
-        if (due != null) {
-            around.agenda().add(due);
-        }
-        Change change = deed.change();
-        if (change != null) {
-            String x = change.key().x();
-            around.lanes().settle(change, Objects.requireNonNull(releasers.get(x), x), budget);
-        }
-        deed.after().run();
+        return stored.with(task.rules.door().admit(stored.record()));
     }
 
     private Budget budget(int rows, long millis) {
-        return new Budget(rows, millis, around.clock()::millis);
+        return new Budget(rows, millis, task::now);
     }
 }

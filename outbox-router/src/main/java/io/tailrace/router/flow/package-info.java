@@ -1,10 +1,12 @@
 /**
- * The way of a row through the router, from its topic to the next. What is decoded is decided, and what is decided is planned whole, as
- * a {@link io.tailrace.router.flow.Deed}; {@link io.tailrace.router.flow.Router}, which takes records and ticks, does it.
- * {@link io.tailrace.router.flow.EventFlow} plans for the router's own rows, {@link io.tailrace.router.flow.CommandFlow} for commands
- * until they are due, {@link io.tailrace.router.flow.SubscriptionFlow} for rows that executors answer for. An event that is not
- * delivered has one of the {@link io.tailrace.router.flow.Endings}. Still no Kafka: records leave through a port, state lies behind
- * small interfaces.
+ * The way of a record through one task.
+ *
+ * <ol>
+ *   <li>{@link io.tailrace.router.flow.Router} selects a flow by the record's topic.
+ *   <li>The flow decodes the record and plans what to do: {@code EventFlow} for events, {@code CommandFlow} for commands until they are
+ *       due, {@code SubscriptionFlow} for the answers of executors. Planning writes nothing.
+ *   <li>The plan, a {@code Deed}, sends its records and writes the stores.
+ * </ol>
  */
 @NullMarked
 package io.tailrace.router.flow;

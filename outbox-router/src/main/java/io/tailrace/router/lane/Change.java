@@ -1,5 +1,7 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.UnusableState;
 import io.tailrace.contract.record.Place;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Change {
 
-    private final Stores stores;
+    private final LaneStore store;
     private final LaneKey key;
     private final long now;
     private final @Nullable Lane before;
@@ -31,8 +33,8 @@ public final class Change {
     /** The row that was read last: mostly the next to be asked for. */
     private @Nullable LaneRow read;
 
-    private Change(Stores stores, LaneKey key, long now, @Nullable Lane before, long wake) {
-        this.stores = stores;
+    private Change(LaneStore store, LaneKey key, long now, @Nullable Lane before, long wake) {
+        this.store = store;
         this.key = key;
         this.now = now;
         this.before = before;
@@ -41,15 +43,15 @@ public final class Change {
     }
 
     /** Of a lane that is there or not, and whose wake has not come. */
-    static Change of(Stores stores, LaneKey key, long now) {
-        Lane before = stores.lanes().get(key);
-        return new Change(stores, key, now, before, before == null ? Lane.NEVER : before.wakeAt());
+    static Change of(LaneStore store, LaneKey key, long now) {
+        Lane before = store.lane(key);
+        return new Change(store, key, now, before, before == null ? Lane.NEVER : before.wakeAt());
     }
 
     /** Of a lane whose wake has just been taken from the {@link Wakes}; null when it was the wake of another day. */
-    static @Nullable Change woken(Stores stores, LaneKey key, long at, long now) {
-        Lane before = stores.lanes().get(key);
-        return before == null || before.wakeAt() != at ? null : new Change(stores, key, now, before, Lane.NEVER);
+    static @Nullable Change woken(LaneStore store, LaneKey key, long at, long now) {
+        Lane before = store.lane(key);
+        return before == null || before.wakeAt() != at ? null : new Change(store, key, now, before, Lane.NEVER);
     }
 
     /** What the event was to the lane; what is {@link Heard#STALE} must have no effect anywhere else either. */
@@ -58,7 +60,7 @@ public final class Change {
     }
 
     /** Whose lane it is. */
-    public LaneKey key() {
+    LaneKey key() {
         return key;
     }
 
@@ -102,7 +104,7 @@ public final class Change {
             return changed.orElse(null);
         }
         if (before != null && (read == null || !read.place().equals(place))) {
-            read = stores.parked().get(key, place);
+            read = store.row(key, place);
         }
         return before == null ? null : read;
     }
@@ -128,7 +130,7 @@ public final class Change {
         }
         LaneRow stored = before == null
                 ? null
-                : stores.parked().first(key, from, row -> !rows.containsKey(row.place()) && wanted.test(row));
+                : store.first(key, from, row -> !rows.containsKey(row.place()) && wanted.test(row));
         if (changed != null && (stored == null || changed.place().compareTo(stored.place()) < 0)) {
             return changed;
         }
@@ -144,55 +146,11 @@ public final class Change {
         rows.put(place, Optional.empty());
     }
 
-    /** Removes rows from the front, as far as the budget goes. Returns whether the lane is gone. */
-    boolean drop(Budget budget) {
-        while (lane != null && budget.take()) {
-            Lanes.leave(this, head(), false);
-        }
-        write();
-        return lane == null;
-    }
-
     /** All of it, in one go; what is thrown from here on is no row's fault and takes back the transaction. */
     void write() {
-        rows.forEach((place, row) -> row.ifPresentOrElse(
-                each -> stores.parked().put(key, each), () -> stores.parked().delete(key, place)));
-        writeWake(lane == null ? Lane.NEVER : lane.wakeAt());
-        if (lane != null && !lane.equals(before)) {
-            stores.lanes().put(key, lane);
-        }
-        if (lane == null && before != null) {
-            stores.lanes().delete(key);
-        }
-        count();
-    }
-
-    private void writeWake(long wanted) {
-        if (wake == wanted) {
-            return;
-        }
-        if (wake != Lane.NEVER) {
-            stores.wakes().remove(key, wake);
-        }
-        if (wanted != Lane.NEVER) {
-            stores.wakes().add(key, wanted);
-        }
-    }
-
-    private void count() {
-        int moreRows = (lane == null ? 0 : lane.rows()) - (before == null ? 0 : before.rows());
-        long moreBytes = (lane == null ? 0 : lane.bytes()) - (before == null ? 0 : before.bytes());
-        if (moreRows != 0 || moreBytes != 0) {
-            stores.watcher().rows(moreRows, moreBytes);
-        }
-        if (before == null && lane != null) {
-            stores.count().more();
-            stores.watcher().blocked(key, lane.since());
-        }
-        if (before != null && lane == null) {
-            stores.count().fewer();
-            stores.watcher().flowing(key, before.since(), now);
-        }
+        rows.forEach((place, row) -> row.ifPresentOrElse(each -> store.put(key, each), () -> store.delete(key, place)));
+        store.moveWake(key, wake, lane == null ? Lane.NEVER : lane.wakeAt());
+        store.replace(key, before, lane, now);
     }
 
     /** A change is written whole, in a transaction that is committed whole: only a store that is torn from outside can look so. */

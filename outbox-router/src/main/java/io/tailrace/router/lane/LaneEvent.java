@@ -1,6 +1,5 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
@@ -17,21 +16,26 @@ import io.tailrace.router.decode.RawRecord;
  */
 public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int attempts, int waits, RawRecord record) {
 
-    /** A hundred years: the wait that tables report for a row that never becomes due by itself. */
-    public static final long FOR_EVER_MILLIS = 3_155_760_000_000L;
-
     /** What happened. */
     public enum Kind {
         /** Its record was read while the lane was there. */
         ARRIVED(Fence.NONE),
-        /** An attempt failed, or could not be made: it waits. */
+        /** An attempt failed. Only a head that waits for this reason is given up when its lane is too long. */
         FAILED(Fence.NEWER),
+        /** An executor put it off without using an attempt: it snoozes, a dependency is down, or it is to be forwarded. */
+        POSTPONED(Fence.NEWER),
+        /** Its name is paused or has no handler; it does not become due by itself. */
+        HELD(Fence.NEWER),
+        /** Its destination topic is down, or was not checked yet. */
+        UNDELIVERABLE(Fence.NEWER),
         /** It met a row before it that waits. */
         BEHIND(Fence.NEWER),
         /** It was released before its time; nothing was stamped. */
         EARLY(Fence.SAME),
         /** It is done, or was found done or cancelled. */
         DONE(Fence.NOT_OLDER),
+        /** It is done by an executor that it was forwarded to. The partition's owner forwards one row of a key at a time. */
+        DONE_BY_PEER(Fence.NOT_OLDER),
         /** It is dead; its dead letter is being written. */
         DEAD(Fence.NOT_OLDER),
         /** It is dead, its dead letter is written, and its key is to stop here. */
@@ -63,19 +67,7 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
         }
 
         boolean passes(int turn, int known) {
-            return fence.passes(turn, known);
-        }
-    }
-
-    /** Which turns are news, given the one that is known. */
-    private enum Fence {
-        NONE,
-        NEWER,
-        SAME,
-        NOT_OLDER;
-
-        boolean passes(int turn, int known) {
-            return switch (this) {
+            return switch (fence) {
                 case NONE -> true;
                 case NEWER -> turn > known;
                 case SAME -> turn == known;
@@ -84,15 +76,12 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
         }
     }
 
-    /** Whether the row waits for an operator. {@code notBefore} may then be the time of the next check against its table. */
-    boolean waitsForEver() {
-        return notBefore == Lane.NEVER
-                || record.headers().number(HeaderName.WAIT).orElse(0) >= FOR_EVER_MILLIS;
-    }
-
-    /** Whether another executor than the partition's owner ran the row. The owner forwards one row of a key at a time. */
-    boolean wasForwarded() {
-        return record.headers().text(HeaderName.FORWARDED_BY).isPresent();
+    /** Which turns are news, given the one that is known. */
+    private enum Fence {
+        NONE,
+        NEWER,
+        SAME,
+        NOT_OLDER
     }
 
     /** One that needs no more than the row. */

@@ -1,5 +1,6 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
@@ -33,5 +34,10 @@ public record LaneRow(Place place, Standing standing, RawRecord record) {
 
     long bytes() {
         return record.sizeInBytes();
+    }
+
+    /** An event for this row at its current revision. */
+    public LaneEvent event(LaneEvent.Kind kind) {
+        return LaneEvent.of(kind, place, standing.turn(), record);
     }
 }

@@ -1,25 +1,183 @@
 package io.tailrace.router.lane;
 
-import java.util.List;
-import java.util.OptionalInt;
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.router.decode.Door;
+import io.tailrace.router.observe.TaskLanes;
+import java.util.LongSummaryStatistics;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The lanes, by key. */
-public interface LaneStore {
+/** Reads and writes the lanes of a task, their rows and their timers. For use by one stream thread. */
+public final class LaneStore {
 
-    /** The lane of a key, null when it flows. */
+    /** Reading this many lanes takes milliseconds. */
+    private static final int MOST_COUNTED = 10_000;
+
+    private static final int CHUNK = 1_000;
+    private static final Place FIRST = new Place(0, 0);
+    private static final Place LAST = Place.unpacked(Long.MAX_VALUE);
+
+    private final ByteStore lanes;
+    private final ByteStore rows;
+    private final Wakes wakes;
+    private final Door door;
+    private final TaskLanes metrics;
+    private final boolean isCountExact;
+    private long count;
+
+    /** @param door cuts rows that were stored under a higher size limit, since they are written again */
+    public LaneStore(ByteStore lanes, ByteStore rows, Wakes wakes, Door door, TaskLanes metrics) {
+        this.lanes = lanes;
+        this.rows = rows;
+        this.wakes = wakes;
+        this.door = door;
+        this.metrics = metrics;
+        for (ByteStore.Entry entry : lanes.from(ByteStore.START, MOST_COUNTED)) {
+            Lane lane = LaneCodec.lane(entry.value());
+            count++;
+            metrics.blocked(lane.since());
+            metrics.rows(lane.rows(), lane.bytes());
+        }
+        isCountExact = count < MOST_COUNTED;
+        if (!isCountExact) {
+            metrics.foundMore(lanes.estimatedSize(), rows.estimatedSize());
+        }
+    }
+
+    /** Called for every event. Reads nothing while the task has no lanes. */
+    boolean contains(LaneKey key) {
+        return !(isCountExact && count == 0) && lanes.get(key.bytes()) != null;
+    }
+
     @Nullable
-    Lane get(LaneKey key);
+    Lane lane(LaneKey key) {
+        Bytes value = lanes.get(key.bytes());
+        return value == null ? null : LaneCodec.lane(value);
+    }
 
-    /** How many there are, counted one by one; empty if there are more than can be counted at a start. */
-    OptionalInt count();
+    @Nullable
+    LaneRow row(LaneKey key, Place place) {
+        Bytes value = rows.get(key.rowKey(place));
+        return value == null ? null : admitted(value);
+    }
 
-    /** The keys of the first lanes in the order of the store, behind one if that is given; at most {@code limit}. */
-    List<LaneKey> keysAfter(@Nullable LaneKey key, int limit);
+    /** @param from the first place that can hold a row, so that deleted rows are not scanned again */
+    @Nullable
+    LaneRow first(LaneKey key, Place from, Predicate<LaneRow> wanted) {
+        return rows.find(key.rowKey(from), key.rowKey(LAST), entry -> {
+            LaneRow row = admitted(entry.value());
+            return wanted.test(row) ? row : null;
+        });
+    }
 
-    /** Writes a lane. */
-    void put(LaneKey key, Lane lane);
+    private LaneRow admitted(Bytes value) {
+        LaneRow row = LaneCodec.row(value);
+        return row.with(door.admit(row.record()));
+    }
 
-    /** The key flows again. */
-    void delete(LaneKey key);
+    /** Visits lanes until the visitor returns false; returns whether it never did. The visitor may change the lane that it is given. */
+    boolean visit(BiPredicate<LaneKey, Lane> visitor) {
+        Bytes from = ByteStore.START;
+        for (var chunk = lanes.from(from, CHUNK); !chunk.isEmpty(); chunk = lanes.from(from, CHUNK)) {
+            for (ByteStore.Entry entry : chunk) {
+                if (!visitor.test(keyOf(entry), LaneCodec.lane(entry.value()))) {
+                    return false;
+                }
+                from = ByteStore.after(entry.key());
+            }
+        }
+        return true;
+    }
+
+    void put(LaneKey key, LaneRow row) {
+        rows.put(key.rowKey(row.place()), LaneCodec.row(row));
+    }
+
+    void delete(LaneKey key, Place place) {
+        rows.delete(key.rowKey(place));
+    }
+
+    /** Replaces the timer of a lane. {@link Lane#NEVER} stands for no timer. */
+    void moveWake(LaneKey key, long from, long to) {
+        if (from != to && from != Lane.NEVER) {
+            wakes.remove(key, from);
+        }
+        if (from != to && to != Lane.NEVER) {
+            wakes.add(key, to);
+        }
+    }
+
+    /** Replaces a lane. Null stands for no lane. */
+    void replace(LaneKey key, @Nullable Lane before, @Nullable Lane after, long now) {
+        if (after == null) {
+            if (before != null) {
+                lanes.delete(key.bytes());
+                count--;
+                metrics.flowing(before.since(), now);
+                metrics.rows(-before.rows(), -before.bytes());
+            }
+        } else if (before == null) {
+            lanes.put(key.bytes(), LaneCodec.lane(after));
+            count++;
+            metrics.blocked(after.since());
+            metrics.rows(after.rows(), after.bytes());
+        } else if (!after.equals(before)) {
+            lanes.put(key.bytes(), LaneCodec.lane(after));
+            metrics.rows(after.rows() - before.rows(), after.bytes() - before.bytes());
+        }
+    }
+
+    /**
+     * Rebuilds all lanes from their rows, and wakes them now. With {@code router.guarantee: at-least-once} a crash can keep the writes to
+     * one changelog and lose those to another. No stored row is lost; a row that had left may be dispatched again.
+     *
+     * @return the number of lanes whose row count was wrong
+     */
+    int rebuild(long now) {
+        AtomicInteger wrong = new AtomicInteger();
+        visit((key, lane) -> {
+            moveWake(key, lane.wakeAt(), Lane.NEVER);
+            if (first(key, FIRST, any -> true) == null) {
+                replace(key, lane, null, now);
+                wrong.incrementAndGet();
+            }
+            return true;
+        });
+        LaneKey key = rows.find(ByteStore.START, null, LaneStore::keyOf);
+        while (key != null) {
+            Lane before = lane(key);
+            Lane rebuilt = fromRows(key, before == null ? now : before.since());
+            replace(key, before, rebuilt.wakingAt(now), now);
+            wakes.add(key, now);
+            if (before == null || before.rows() != rebuilt.rows()) {
+                wrong.incrementAndGet();
+            }
+            key = rows.find(ByteStore.after(key.rowKey(LAST)), null, LaneStore::keyOf);
+        }
+        return wrong.get();
+    }
+
+    private Lane fromRows(LaneKey key, long since) {
+        Place head = Objects.requireNonNull(first(key, FIRST, any -> true)).place();
+        LongSummaryStatistics sizes = new LongSummaryStatistics();
+        AtomicInteger inFlight = new AtomicInteger();
+        first(key, head, row -> {
+            sizes.accept(row.bytes());
+            inFlight.addAndGet(row.state() == RowState.RELEASED ? 1 : 0);
+            return false;
+        });
+        Lane.Window window = new Lane.Window(false, head, inFlight.get());
+        return new Lane(head, window, (int) sizes.getCount(), sizes.getSum(), Lane.NEVER, since);
+    }
+
+    private static LaneKey keyOf(ByteStore.Entry entry) {
+        return LaneKey.read(new ByteReader(entry.key()));
+    }
 }

@@ -1,5 +1,7 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
@@ -35,29 +37,28 @@ public final class Lanes {
     /** Longest wait of a head that comes back {@code behind}. */
     static final long MAX_YIELD_MILLIS = 30_000;
 
-    private final Stores stores;
+    private final LaneStore store;
     private final LaneLimits limits;
 
-    public Lanes(LaneStore lanes, ParkedStore parked, Wakes wakes, LaneLimits limits, LaneWatcher watcher) {
-        this.stores = new Stores(lanes, LaneCount.of(lanes), parked, wakes, watcher);
+    public Lanes(LaneStore store, LaneLimits limits) {
+        this.store = store;
         this.limits = limits;
     }
 
     /** Whether rows of this lane wait. */
     public boolean isBlocked(LaneKey key) {
-        // Asked for every row, and as a rule there is nothing to look for.
-        return !stores.count().isNone() && stores.lanes().get(key) != null;
+        return store.contains(key);
     }
 
     /** The row with the smallest place on a lane, null when the key flows. */
     public @Nullable LaneRow head(LaneKey key) {
-        Change look = Change.of(stores, key, 0);
+        Change look = Change.of(store, key, 0);
         return look.lane() == null ? null : look.head();
     }
 
     /** The row at a place of a lane, null when there is none. */
     public @Nullable LaneRow row(LaneKey key, Place place) {
-        return Change.of(stores, key, 0).row(place);
+        return Change.of(store, key, 0).row(place);
     }
 
     /**
@@ -67,7 +68,7 @@ public final class Lanes {
      * @param now milliseconds since the epoch
      */
     public boolean refuses(LaneKey key, LaneRow row, boolean halts, long now) {
-        Change look = Change.of(stores, key, now);
+        Change look = Change.of(store, key, now);
         Lane lane = look.lane();
         if (lane == null || !limits.areExceededBy(lane.rows() + 1, lane.bytes() + row.bytes())) {
             return false;
@@ -96,7 +97,7 @@ public final class Lanes {
      * @param now milliseconds since the epoch
      */
     public Change hear(LaneKey key, LaneEvent event, long now) {
-        Change change = Change.of(stores, key, now);
+        Change change = Change.of(store, key, now);
         LaneRow known = change.row(event.place());
         if (known != null && !event.kind().passes(event.turn(), known.standing().turn())) {
             change.heardAs(Heard.STALE);
@@ -120,7 +121,7 @@ public final class Lanes {
 
     /** A wake of the lane has come; it is no longer among the {@link Wakes}. */
     public void wake(LaneKey key, long at, long now, Releaser releaser, Budget budget) {
-        Change change = Change.woken(stores, key, at, now);
+        Change change = Change.woken(store, key, at, now);
         if (change != null) {
             settle(change, releaser, budget);
         }
@@ -132,34 +133,36 @@ public final class Lanes {
      * @param wanted which of them
      */
     public void wakeAll(Predicate<LaneKey> wanted, long now) {
-        for (LaneKey key : new LaneKeys(stores.lanes())) {
-            Lane lane = wanted.test(key) ? stores.lanes().get(key) : null;
-            if (lane != null && lane.wakeAt() > now && lane.wakeAt() != Lane.NEVER) {
-                stores.wakes().remove(key, lane.wakeAt());
-                stores.wakes().add(key, now);
-                stores.lanes().put(key, lane.wakingAt(now));
+        store.visit((key, lane) -> {
+            if (wanted.test(key) && lane.wakeAt() > now && lane.wakeAt() != Lane.NEVER) {
+                store.moveWake(key, lane.wakeAt(), now);
+                store.replace(key, lane, lane.wakingAt(now), now);
             }
-        }
+            return true;
+        });
     }
 
     /** Deletes the lanes of a subscription with their rows, as far as the budget goes. Returns whether all are gone. */
     public boolean forget(String subscription, long now, Budget budget) {
-        for (LaneKey key : new LaneKeys(stores.lanes())) {
-            if (key.x().equals(subscription) && !Change.of(stores, key, now).drop(budget)) {
-                return false;
-            }
+        return store.visit((key, lane) -> !key.x().equals(subscription) || drop(Change.of(store, key, now), budget));
+    }
+
+    private static boolean drop(Change change, Budget budget) {
+        while (change.lane() != null && budget.take()) {
+            leave(change, change.head(), false);
         }
-        return true;
+        change.write();
+        return change.lane() == null;
     }
 
     /** Makes lanes whole after a crash, if their stores are not written in transactions; returns how many were torn. */
     public int mend(long now) {
-        return new Mend(stores, now).all();
+        return store.rebuild(now);
     }
 
     /** A wake of the lane has come, but there is nobody to release its rows to: looks again later. */
     public void postpone(LaneKey key, long at, long until) {
-        Change change = Change.woken(stores, key, at, at);
+        Change change = Change.woken(store, key, at, at);
         if (change != null) {
             change.become(change.existing().wakingAt(until));
             change.write();
@@ -248,8 +251,8 @@ public final class Lanes {
         Move move = move(known, kind);
         switch (move) {
             case DROP, RELEASE, REPEAT -> {}
-            case LEAVE -> leave(change, present(change, known), kind == Kind.DONE && !event.wasForwarded());
-            case ENTER -> enter(change, known, entering(known, event, change.now()), isStillOpen(kind, known));
+            case LEAVE -> leave(change, present(change, known), kind == Kind.DONE);
+            case ENTER -> enter(change, known, entering(event, change.now()), isStillOpen(kind, known));
             case HALT -> enter(change, known, halted(event), false);
             case YIELD -> enter(change, known, yielding(change, present(change, known), event), false);
             case REST, RETIME -> enter(change, known, again(move, present(change, known), event, change.now()), false);
@@ -275,7 +278,7 @@ public final class Lanes {
         boolean isWaiting =
                 !head.standing().isDue(change.now()) && head.standing().waits() == 0;
         if (isWaiting && !isMet) {
-            apply(change, head, LaneEvent.of(Kind.HURRIED, head.place(), 0, head.record()));
+            apply(change, head, head.event(Kind.HURRIED));
         }
     }
 
@@ -290,7 +293,7 @@ public final class Lanes {
         }
         LaneRow head = change.head();
         if (isAtFault(head, change.now())) {
-            apply(change, head, LaneEvent.of(Kind.OVERFLOWED, head.place(), 0, head.record()));
+            apply(change, head, head.event(Kind.OVERFLOWED));
         }
     }
 
@@ -298,15 +301,11 @@ public final class Lanes {
         return new LaneRow(event.place(), Standing.halted(event.turn(), event.attempts()), event.record());
     }
 
-    private static LaneRow entering(@Nullable LaneRow known, LaneEvent event, long now) {
+    private static LaneRow entering(LaneEvent event, long now) {
         long notBefore = event.kind() == Kind.BEHIND ? now : event.notBefore();
         boolean isAnew = event.kind() == Kind.REPLAYED || event.kind() == Kind.REVIVED;
         int attempts = isAnew ? 0 : event.attempts();
-        // An executor that holds a row, or could not run it, answers as for one that failed; but the row has used no
-        // attempt.
-        boolean hasFailed = event.kind() == Kind.FAILED
-                && !event.waitsForEver()
-                && attempts > (known == null ? 0 : known.standing().attempts());
+        boolean hasFailed = event.kind() == Kind.FAILED;
         Standing standing =
                 new Standing(RowState.WAITING, event.turn(), notBefore, attempts, event.waits(), null, now, hasFailed);
         return new LaneRow(event.place(), standing, event.record());
@@ -356,7 +355,7 @@ public final class Lanes {
                 .with(lane.window().returned(row.place(), stillOpen, wasInFlight)));
     }
 
-    static void leave(Change change, LaneRow row, boolean opensWindow) {
+    private static void leave(Change change, LaneRow row, boolean opensWindow) {
         Lane lane = change.existing();
         change.remove(row.place());
         if (lane.rows() == 1) {

@@ -1,5 +1,6 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.LaneKey;
 import java.util.Optional;
 
 /** Hands a row out: to an executor, which answers later, or to an attempt made in place, which answers at once. */

@@ -1,5 +1,7 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.LaneKey;
+
 /** Where lanes leave word of when they want to be looked at. One wake for a lane: the one before is taken back first. */
 public interface Wakes {
 

@@ -105,6 +105,6 @@ public final class LiveLetters {
     private double age(long now) {
         long second = oldest;
         long written = second == LetterTable.NO_SECOND ? Long.MAX_VALUE : second * 1_000;
-        return known ? Instants.age(written, now) : Double.NaN;
+        return known ? RouterMetrics.age(written, now) : Double.NaN;
     }
 }

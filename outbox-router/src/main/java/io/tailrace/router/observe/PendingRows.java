@@ -78,6 +78,6 @@ public final class PendingRows {
     }
 
     private static double age(Seen seen, long now) {
-        return seen.known ? Instants.age(seen.backlog.oldestMs(), now) : Double.NaN;
+        return seen.known ? RouterMetrics.age(seen.backlog.oldestMs(), now) : Double.NaN;
     }
 }

@@ -61,7 +61,7 @@ public final class RouterMetrics {
         gauge("parked.rows", "Rows that wait on lanes", TaskLanes::rows);
         gauge("parked.bytes", "Bytes of these rows", TaskLanes::bytes);
         gauge("scheduled.commands", "Commands that wait for their time", TaskLanes::commands);
-        Gauge.builder(PREFIX + "oldest.blocked.age", tasks, all -> Instants.age(oldest(all), clock.millis()))
+        Gauge.builder(PREFIX + "oldest.blocked.age", tasks, all -> age(oldest(all), clock.millis()))
                 .description("How long the key is blocked that is blocked longest")
                 .baseUnit("seconds")
                 .register(registry);
@@ -195,5 +195,10 @@ public final class RouterMetrics {
         Gauge.builder(PREFIX + name, tasks, all -> all.stream().mapToLong(value).sum())
                 .description(description)
                 .register(registry);
+    }
+
+    /** Seconds from the oldest until now; 0 when there is none. */
+    static double age(long oldest, long now) {
+        return oldest == Long.MAX_VALUE ? 0 : Math.max(0, now - oldest) / 1000.0;
     }
 }

@@ -1,32 +1,24 @@
 package io.tailrace.router.observe;
 
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.router.lane.Lane;
-import io.tailrace.router.lane.LaneKey;
-import io.tailrace.router.lane.LaneWatcher;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** What lanes one task has. Written by its stream thread, read by any. */
-public final class TaskLanes implements LaneWatcher {
+public final class TaskLanes {
 
     private final Timer blocked;
     private final AtomicLong keys = new AtomicLong();
     private final AtomicLong rows = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong commands = new AtomicLong();
-    private final Instants since = new Instants();
+    /** The number of blocked keys by the instant at which they were blocked. */
+    private final ConcurrentSkipListMap<Long, Integer> since = new ConcurrentSkipListMap<>();
 
     TaskLanes(Timer blocked) {
         this.blocked = blocked;
-    }
-
-    /** A lane that stood in the store already. */
-    public void found(Lane lane) {
-        keys.incrementAndGet();
-        rows.addAndGet(lane.rows());
-        bytes.addAndGet(lane.bytes());
-        since.add(lane.since());
     }
 
     /** There are more than were looked at, since reading them all would take its time: estimates. */
@@ -35,25 +27,21 @@ public final class TaskLanes implements LaneWatcher {
         rows.set(Math.max(rows.get(), rowsInAll));
     }
 
-    @Override
     public void commands(long count) {
         commands.set(count);
     }
 
-    @Override
-    public void blocked(LaneKey key, long from) {
+    public void blocked(long from) {
         keys.incrementAndGet();
-        since.add(from);
+        since.merge(from, 1, Integer::sum);
     }
 
-    @Override
-    public void flowing(LaneKey key, long from, long now) {
+    public void flowing(long from, long now) {
         keys.decrementAndGet();
-        since.remove(from);
+        since.computeIfPresent(from, (at, count) -> count == 1 ? null : count - 1);
         blocked.record(Duration.ofMillis(Math.max(0, now - from)));
     }
 
-    @Override
     public void rows(int delta, long bytesDelta) {
         rows.addAndGet(delta);
         bytes.addAndGet(bytesDelta);
@@ -72,7 +60,8 @@ public final class TaskLanes implements LaneWatcher {
     }
 
     long oldest() {
-        return since.oldest();
+        Map.Entry<Long, Integer> first = since.firstEntry();
+        return first == null ? Long.MAX_VALUE : first.getKey();
     }
 
     long bytes() {

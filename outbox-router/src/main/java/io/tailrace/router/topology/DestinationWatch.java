@@ -7,7 +7,6 @@ import io.tailrace.broker.TopicSpec;
 import io.tailrace.router.decide.Destination;
 import io.tailrace.router.decide.Destination.State;
 import io.tailrace.router.decide.Destinations;
-import io.tailrace.router.decide.FailureClass;
 import io.tailrace.router.decide.Refusal;
 import io.tailrace.router.deliver.Outgoing;
 import io.tailrace.router.observe.RouterMetrics;
@@ -226,7 +225,7 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                     .map(why -> Destination.down(State.FORBIDDEN, why))
                     .orElse(found);
             TopicSpec spec = own.get(topic);
-            if (spec != null && FailureClass.ofOwn(state.state()).isPresent()) {
+            if (spec != null && isDown(state)) {
                 ownDown.put(topic, described(topic, state, spec));
             }
             Destination now = spec == null ? saw(topic, state) : state;

@@ -4,13 +4,11 @@ import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.deliver.Outgoing;
+import io.tailrace.router.flow.Assembly;
 import io.tailrace.router.flow.Router;
+import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.observe.TaskLanes;
-import io.tailrace.router.store.LaneCodec;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.regex.Matcher;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.Cancellable;
 import org.apache.kafka.streams.processor.PunctuationType;
@@ -18,7 +16,6 @@ import org.apache.kafka.streams.processor.api.ContextualProcessor;
 import org.apache.kafka.streams.processor.api.ProcessorContext;
 import org.apache.kafka.streams.processor.api.Record;
 import org.apache.kafka.streams.processor.api.RecordMetadata;
-import org.apache.kafka.streams.state.KeyValueStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,9 +32,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     /** Whatever the clock does meanwhile, it is looked at again. */
     private static final long LONGEST_ALARM_MILLIS = 60_000;
 
-    /** Some tens of bytes each: milliseconds. */
-    private static final int MOST_LANES_READ = 10_000;
-
     private static final Cancellable NOT_SET = () -> {};
 
     private final Assembly assembly;
@@ -45,10 +39,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     private @Nullable TaskLanes counts;
     private Cancellable alarm = NOT_SET;
     private long alarmSetFor = Router.NOTHING_DUE;
-    /** That records came from. */
-    private final Set<String> topics = new HashSet<>();
-    /** Subscriptions that this router's configuration lacks. */
-    private final Set<String> others = new HashSet<>();
 
     RouterProcessor(Assembly assembly) {
         this.assembly = assembly;
@@ -58,29 +48,22 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     public void init(ProcessorContext<byte[], Outgoing> context) {
         super.init(context);
         TaskLanes counted = assembly.metrics().opened();
-        count(counted, store(RouterTopology.LANE_STORE), store(RouterTopology.PARKED_STORE));
-        counts = counted;
-        setAlarm(open(counted));
-    }
 
-    private Router open(TaskLanes counted) {
-        // A task that is revived, or learns of a subscription, has an alarm that would ring its router of before.
+        counts = counted;
+        // A task that is revived has an alarm that would ring its router of before.
         alarm.cancel();
         alarmSetFor = Router.NOTHING_DUE;
-        Router opened = assembly.router(
-                new TaskStores.Lanes(store(RouterTopology.LANE_STORE)),
-                new TaskStores.Parked(
-                        store(RouterTopology.PARKED_STORE), assembly.rules().door()),
-                new TaskStores.Due(store(RouterTopology.DUE_STORE)),
-                new TaskStores.Past(store(RouterTopology.PAST_STORE)),
-                this::forward,
-                counted,
-                others);
+        Router.Stores stores = new Router.Stores(
+                store(RouterTopology.LANE_STORE),
+                store(RouterTopology.PARKED_STORE),
+                store(RouterTopology.DUE_STORE),
+                store(RouterTopology.PAST_STORE));
+        Router opened = new Router(assembly, stores, counted, this::forward, Thrown::isSystemic);
         if (StreamsConfig.AT_LEAST_ONCE.equals(context().appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG))) {
             opened.storesMayBeTorn();
         }
         router = opened;
-        return opened;
+        setAlarm(opened);
     }
 
     @Override
@@ -94,13 +77,9 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     @Override
     public void process(Record<byte[], byte[]> record) {
         Router opened = router;
-        TaskLanes counted = counts;
         RecordMetadata from = context().recordMetadata().orElse(null);
-        if (opened == null || counted == null || from == null) {
+        if (opened == null || from == null) {
             throw new IllegalStateException("only sources feed the router, and only once it is open");
-        }
-        if (isOfAnother(from.topic())) {
-            opened = open(counted);
         }
         opened.take(assembly.rules()
                 .door()
@@ -112,33 +91,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
                         bytes(record.value()),
                         KafkaHeaders.from(record.headers()))));
         setAlarm(opened);
-    }
-
-    /** Whether a subscription answers that was not heard of before: a router with a newer configuration, or an older one, has it. */
-    private boolean isOfAnother(String topic) {
-        if (!topics.add(topic)) {
-            return false;
-        }
-        Matcher found = RouterTopology.retryOfSubscriptions(assembly.topics()).matcher(topic);
-        return found.matches()
-                && !assembly.subscriptions().contains(found.group("subscription"))
-                && others.add(found.group("subscription"));
-    }
-
-    /** Exact up to a number of lanes that a start can afford to read. */
-    private static void count(
-            TaskLanes counted,
-            KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]> lanes,
-            KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]> parked) {
-        try (var found = lanes.all()) {
-            for (int read = 0; found.hasNext(); read++) {
-                if (read == MOST_LANES_READ) {
-                    counted.foundMore(lanes.approximateNumEntries(), parked.approximateNumEntries());
-                    return;
-                }
-                counted.found(LaneCodec.lane(Bytes.of(found.next().value)));
-            }
-        }
     }
 
     private void ring(Router opened) {
@@ -176,8 +128,8 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
                         KafkaHeaders.to(outgoing.headers())));
     }
 
-    private KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]> store(String name) {
-        return context().getStateStore(name);
+    private ByteStore store(String name) {
+        return new StreamsStore(context().getStateStore(name));
     }
 
     private static @Nullable Bytes bytes(byte @Nullable [] array) {

@@ -7,6 +7,7 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.deliver.Outgoing;
+import io.tailrace.router.flow.Assembly;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

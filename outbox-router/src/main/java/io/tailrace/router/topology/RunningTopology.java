@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.flow.Assembly;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;

@@ -3,6 +3,8 @@ package io.tailrace.router.lane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
@@ -25,7 +27,7 @@ class ChangeTest {
 
     private final InMemory stores = new InMemory();
     private final List<LaneRow> released = new ArrayList<>();
-    private final Lanes lanes = new Lanes(stores, stores, stores, LaneLimits.DEFAULT, LaneWatcher.NONE);
+    private final Lanes lanes = stores.lanes(LaneLimits.DEFAULT);
 
     @BeforeEach
     void aHeadThatWaitsAndOneBehindIt() {

@@ -2,6 +2,8 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
@@ -78,7 +80,7 @@ class HaltPropertiesTest {
         }
 
         private Lanes open() {
-            return new Lanes(stores, stores, stores, new LaneLimits(limit, 1 << 20, 4), LaneWatcher.NONE);
+            return stores.lanes(new LaneLimits(limit, 1 << 20, 4));
         }
 
         void run() {
@@ -114,7 +116,7 @@ class HaltPropertiesTest {
             if (!lanes.isBlocked(LANE)) {
                 fates.put(row.place(), Fate.ON_THE_LANE);
                 LaneEvent outcome = attempt(row);
-                if (outcome.kind() == Kind.FAILED || outcome.kind() == Kind.HALTED) {
+                if (outcome.kind() != Kind.DONE && outcome.kind() != Kind.DEAD) {
                     InMemory.take(lanes, LANE, outcome, now, this::release, budget());
                 }
             } else if (lanes.refuses(LANE, row, halts, now)) {
@@ -158,7 +160,7 @@ class HaltPropertiesTest {
             }
             fates.put(place, Fate.ON_THE_LANE);
             LaneEvent outcome = attempt(row);
-            if (outcome.kind() == Kind.FAILED || outcome.kind() == Kind.HALTED) {
+            if (outcome.kind() != Kind.DONE && outcome.kind() != Kind.DEAD) {
                 InMemory.take(lanes, LANE, outcome, now, this::release, budget());
             }
         }
@@ -234,7 +236,7 @@ class HaltPropertiesTest {
                 Standing before = row.standing();
                 long later = now + 1 + random.nextInt(100);
                 return new LaneEvent(
-                        Kind.FAILED,
+                        Kind.UNDELIVERABLE,
                         row.place(),
                         before.turn() + 1,
                         later,

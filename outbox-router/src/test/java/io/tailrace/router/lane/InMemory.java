@@ -1,22 +1,19 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.contract.record.Bytes;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.record.Place;
-import io.tailrace.router.store.ByteReader;
-import io.tailrace.router.store.LaneCodec;
-import java.util.Arrays;
+import io.tailrace.router.decode.Door;
+import io.tailrace.router.observe.RouterMetrics;
+import io.tailrace.router.observe.TaskLanes;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The stores of lanes in memory, through the same bytes as on disk, and able to go back as a crash does. */
-final class InMemory implements LaneStore, ParkedStore, Wakes {
+final class InMemory implements Wakes {
 
     /** Takes an event in and settles what it makes of its lane, as a flow does with nothing else to do. */
     static Heard take(Lanes lanes, LaneKey key, LaneEvent event, long now, Releaser releaser, Budget budget) {
@@ -25,84 +22,30 @@ final class InMemory implements LaneStore, ParkedStore, Wakes {
         return change.heard();
     }
 
-    private TreeMap<byte[], byte[]> lanes = new TreeMap<>(Arrays::compareUnsigned);
-    private TreeMap<byte[], byte[]> parked = new TreeMap<>(Arrays::compareUnsigned);
+    private static final TaskLanes COUNTS = new RouterMetrics(new SimpleMeterRegistry()).opened();
+
+    private final MemoryStore lanes = new MemoryStore();
+    private final MemoryStore parked = new MemoryStore();
     private TreeMap<Long, TreeSet<String>> wakes = new TreeMap<>();
     private final Map<String, LaneKey> keys = new HashMap<>();
-    private int rowsRead;
+    private final LaneStore reader = open();
 
-    @Override
-    public @Nullable Lane get(LaneKey key) {
-        byte[] value = lanes.get(LaneCodec.key(key).array());
-        return value == null ? null : LaneCodec.lane(Bytes.of(value));
+    private LaneStore open() {
+        return new LaneStore(lanes, parked, this, new Door(Integer.MAX_VALUE), COUNTS);
     }
 
-    @Override
-    public OptionalInt count() {
-        return OptionalInt.of(lanes.size());
+    Lanes lanes(LaneLimits limits) {
+        return new Lanes(open(), limits);
     }
 
-    @Override
-    public List<LaneKey> keysAfter(@Nullable LaneKey key, int limit) {
-        NavigableMap<byte[], byte[]> rest =
-                key == null ? lanes : lanes.tailMap(LaneCodec.key(key).array(), false);
-        return rest.keySet().stream()
-                .limit(limit)
-                .map(each -> LaneCodec.readKey(new ByteReader(Bytes.of(each))))
-                .toList();
+    @Nullable
+    Lane get(LaneKey key) {
+        return reader.lane(key);
     }
 
-    @Override
-    public @Nullable LaneKey laneAfter(@Nullable LaneKey key) {
-        byte[] next = key == null
-                ? parked.isEmpty() ? null : parked.firstKey()
-                : parked.higherKey(LaneCodec.lastParkedKey(key).array());
-        return next == null ? null : LaneCodec.readKey(new ByteReader(Bytes.of(next)));
-    }
-
-    @Override
-    public void put(LaneKey key, Lane lane) {
-        lanes.put(LaneCodec.key(key).array(), LaneCodec.lane(lane).array());
-    }
-
-    @Override
-    public void delete(LaneKey key) {
-        lanes.remove(LaneCodec.key(key).array());
-    }
-
-    @Override
-    public @Nullable LaneRow get(LaneKey key, Place place) {
-        byte[] value = parked.get(LaneCodec.parkedKey(key, place).array());
-        return value == null ? null : LaneCodec.row(Bytes.of(value));
-    }
-
-    @Override
-    public @Nullable LaneRow first(LaneKey key, Place from, Predicate<LaneRow> wanted) {
-        return parked
-                .subMap(
-                        LaneCodec.parkedKey(key, from).array(),
-                        true,
-                        LaneCodec.lastParkedKey(key).array(),
-                        true)
-                .values()
-                .stream()
-                .map(value -> LaneCodec.row(Bytes.of(value)))
-                .peek(row -> rowsRead++)
-                .filter(wanted)
-                .findFirst()
-                .orElse(null);
-    }
-
-    @Override
-    public void put(LaneKey key, LaneRow row) {
-        parked.put(
-                LaneCodec.parkedKey(key, row.place()).array(),
-                LaneCodec.row(row).array());
-    }
-
-    @Override
-    public void delete(LaneKey key, Place place) {
-        parked.remove(LaneCodec.parkedKey(key, place).array());
+    @Nullable
+    LaneRow get(LaneKey key, Place place) {
+        return reader.row(key, place);
     }
 
     @Override
@@ -144,22 +87,22 @@ final class InMemory implements LaneStore, ParkedStore, Wakes {
 
     /** Rows that scans have looked at. */
     int rowsRead() {
-        return rowsRead;
+        return parked.scanned;
     }
 
     boolean isEmpty() {
-        return lanes.isEmpty() && parked.isEmpty() && wakes.isEmpty();
+        return lanes.entries.isEmpty() && parked.entries.isEmpty() && wakes.isEmpty();
     }
 
     /** What a changelog would bring back now. */
     Runnable snapshot() {
-        TreeMap<byte[], byte[]> lanesThen = new TreeMap<>(lanes);
-        TreeMap<byte[], byte[]> parkedThen = new TreeMap<>(parked);
+        Runnable lanesThen = lanes.snapshot();
+        Runnable parkedThen = parked.snapshot();
         TreeMap<Long, TreeSet<String>> wakesThen = new TreeMap<>();
         wakes.forEach((at, same) -> wakesThen.put(at, new TreeSet<>(same)));
         return () -> {
-            lanes = lanesThen;
-            parked = parkedThen;
+            lanesThen.run();
+            parkedThen.run();
             wakes = wakesThen;
         };
     }

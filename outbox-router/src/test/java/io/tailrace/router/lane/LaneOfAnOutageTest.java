@@ -2,6 +2,7 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
@@ -26,7 +27,7 @@ class LaneOfAnOutageTest {
     /** However long the outage is, and until all that it has held up is through. */
     @Test
     void aLaneWhoseHeadWaitsForADestinationHasNoLimit() {
-        Lanes small = new Lanes(stores, stores, stores, new LaneLimits(2, 1 << 20, 10), LaneWatcher.NONE);
+        Lanes small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         boolean[] isDown = {true};
         Releaser inPlace = (key, row) -> {
             released.add(row);
@@ -34,7 +35,7 @@ class LaneOfAnOutageTest {
             return Optional.of(
                     isDown[0]
                             ? new LaneEvent(
-                                    Kind.FAILED,
+                                    Kind.UNDELIVERABLE,
                                     row.place(),
                                     before.turn() + 1,
                                     LATER + 1,
@@ -43,7 +44,7 @@ class LaneOfAnOutageTest {
                                     RECORD)
                             : LaneEvent.of(Kind.DONE, row.place(), before.turn(), RECORD));
         };
-        LaneEvent waits = new LaneEvent(Kind.FAILED, PLACE, 1, LATER, 0, 1, RECORD);
+        LaneEvent waits = new LaneEvent(Kind.UNDELIVERABLE, PLACE, 1, LATER, 0, 1, RECORD);
         InMemory.take(small, LANE, waits, NOW, inPlace, plenty());
         for (int offset = 11; offset < 20; offset++) {
             LaneRow row = LaneRow.fresh(new Place(1, offset), RECORD);

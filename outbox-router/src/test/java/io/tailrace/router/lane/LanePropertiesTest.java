@@ -2,6 +2,8 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
@@ -41,7 +43,7 @@ class LanePropertiesTest {
     void theRoutersOwnRowsComeOutInOrderEachOnce(@ForAll long seed) {
         Random random = new Random(seed);
         InMemory stores = new InMemory();
-        Lanes lanes = new Lanes(stores, stores, stores, new LaneLimits(1_000, 1 << 20, WINDOW), LaneWatcher.NONE);
+        Lanes lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
         List<Long> delivered = new ArrayList<>();
         Set<Long> dead = new HashSet<>();
         Releaser attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
@@ -121,8 +123,7 @@ class LanePropertiesTest {
 
         private final Random random;
         private final InMemory stores = new InMemory();
-        private final Lanes lanes =
-                new Lanes(stores, stores, stores, new LaneLimits(1_000, 1 << 20, WINDOW), LaneWatcher.NONE);
+        private final Lanes lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
         private final NaiveLane naive = new NaiveLane(WINDOW);
         private final TreeMap<Place, Row> table = new TreeMap<>();
         private final List<LaneEvent> retryTopic = new ArrayList<>();

@@ -2,6 +2,8 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
@@ -29,12 +31,16 @@ class LaneTableTest {
 
     private final InMemory stores = new InMemory();
     private final List<LaneRow> released = new ArrayList<>();
-    private final Lanes lanes = new Lanes(stores, stores, stores, new LaneLimits(100, 1 << 20, 10), LaneWatcher.NONE);
+    private final Lanes lanes = stores.lanes(new LaneLimits(100, 1 << 20, 10));
 
     static Stream<Arguments> cells() {
         return Stream.of(
                         cell(Kind.ARRIVED, Move.ENTER, Move.DROP, Move.DROP, Move.DROP),
                         cell(Kind.FAILED, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER),
+                        cell(Kind.POSTPONED, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER),
+                        cell(Kind.HELD, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER),
+                        cell(Kind.UNDELIVERABLE, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER),
+                        cell(Kind.DONE_BY_PEER, Move.DROP, Move.LEAVE, Move.LEAVE, Move.LEAVE),
                         cell(Kind.BEHIND, Move.ENTER, Move.ENTER, Move.YIELD, Move.ENTER),
                         cell(Kind.EARLY, Move.ENTER, Move.DROP, Move.REST, Move.DROP),
                         cell(Kind.DONE, Move.DROP, Move.LEAVE, Move.LEAVE, Move.LEAVE),
@@ -165,7 +171,7 @@ class LaneTableTest {
 
     @Test
     void aLaneOverItsLimitGivesUpTheHeadThatNobodyHolds() {
-        Lanes small = new Lanes(stores, stores, stores, new LaneLimits(1, 1 << 20, 10), LaneWatcher.NONE);
+        Lanes small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
         put(RowState.WAITING);
         Place next = new Place(1, 11);
         InMemory.take(small, LANE, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD), NOW, this::release, budget());
@@ -228,7 +234,7 @@ class LaneTableTest {
 
     @Test
     void aLaneThatKeepsItsHeadRefusesWhatWouldMakeItTooLong() {
-        Lanes small = new Lanes(stores, stores, stores, new LaneLimits(2, 1 << 20, 10), LaneWatcher.NONE);
+        Lanes small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         put(RowState.WAITING);
         LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
         assertThat(small.refuses(LANE, second, true, NOW)).isFalse();
@@ -250,7 +256,7 @@ class LaneTableTest {
 
     @Test
     void oneLargeRowCostsAsManyHeadsAsItTakes() {
-        Lanes small = new Lanes(stores, stores, stores, new LaneLimits(100, 1_000, 10), LaneWatcher.NONE);
+        Lanes small = stores.lanes(new LaneLimits(100, 1_000, 10));
         List<Long> givenUp = new ArrayList<>();
         Releaser inPlace = (key, row) -> {
             givenUp.add(row.place().offset());
@@ -292,7 +298,7 @@ class LaneTableTest {
     @Test
     void aHotKeyIsDrainedWithoutReadingItsLaneAgainAndAgain() {
         int rows = 10_000;
-        Lanes wide = new Lanes(stores, stores, stores, new LaneLimits(100_000, 1 << 30, 1_000), LaneWatcher.NONE);
+        Lanes wide = stores.lanes(new LaneLimits(100_000, 1 << 30, 1_000));
         InMemory.take(
                 wide,
                 LANE,

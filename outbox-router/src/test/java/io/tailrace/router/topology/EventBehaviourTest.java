@@ -16,13 +16,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tailrace.broker.store.UnusableState;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.router.decide.Destination;
 import io.tailrace.router.lane.LaneLimits;
-import io.tailrace.router.lane.UnusableState;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

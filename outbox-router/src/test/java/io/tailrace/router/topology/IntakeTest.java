@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.store.UnusableState;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -14,24 +15,23 @@ import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
-import io.tailrace.router.deadletter.LetterForm;
 import io.tailrace.router.decide.Decider;
 import io.tailrace.router.decide.Destination;
 import io.tailrace.router.decide.Routes;
 import io.tailrace.router.decode.Door;
 import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.deliver.LetterForm;
 import io.tailrace.router.deliver.Outgoing;
+import io.tailrace.router.deliver.Redaction;
+import io.tailrace.router.flow.Assembly;
 import io.tailrace.router.flow.Router;
+import io.tailrace.router.flow.RowRules;
 import io.tailrace.router.lane.LaneLimits;
-import io.tailrace.router.lane.LaneWatcher;
-import io.tailrace.router.lane.UnusableState;
 import io.tailrace.router.observe.RouterMetrics;
-import io.tailrace.router.redact.Redaction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.processor.api.MockProcessorContext;
@@ -141,15 +141,13 @@ class IntakeTest {
     }
 
     private Router router(RoutesConfig routes) {
-        return assembly(routes)
-                .router(
-                        new TaskStores.Lanes(store()),
-                        new TaskStores.Parked(store(), new Door(Rig.MAX_BYTES)),
-                        new TaskStores.Due(store()),
-                        new TaskStores.Past(store()),
-                        this::send,
-                        LaneWatcher.NONE,
-                        Set.of());
+        Assembly assembly = assembly(routes);
+        Router.Stores stores = new Router.Stores(
+                new StreamsStore(store()),
+                new StreamsStore(store()),
+                new StreamsStore(store()),
+                new StreamsStore(store()));
+        return new Router(assembly, stores, assembly.metrics().opened(), this::send, Thrown::isSystemic);
     }
 
     private Assembly assembly(RoutesConfig routes) {
@@ -163,7 +161,7 @@ class IntakeTest {
                 new RowRules(
                         new Door(Rig.MAX_BYTES),
                         LaneLimits.DEFAULT,
-                        new Redaction(Secrets.NONE, topics, Rig.MAX_BYTES, true),
+                        new Redaction(Secrets.NONE, topics, Rig.MAX_BYTES, true, List.of()),
                         new LetterForm(2 << 20, false)),
                 new RouterMetrics(new SimpleMeterRegistry()),
                 this::now);

@@ -1,0 +1,107 @@
+package io.tailrace.router.flow;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Kind;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.deliver.Outgoing;
+import io.tailrace.router.lane.Budget;
+import io.tailrace.router.state.Due;
+import io.tailrace.router.state.Notes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The subscriptions that a task serves, and the state left by removed ones. For use by one stream thread. */
+final class Subscriptions {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
+
+    private static final long SHORTEST_WAIT_MILLIS = 60_000;
+    private static final long LONGEST_WAIT_MILLIS = 24 * 3_600_000L;
+
+    /** Each row is read before it is deleted, and a transaction must stay short. */
+    private static final int ROWS_PER_REQUEST = 500;
+
+    private final Surroundings task;
+    private final List<String> configured;
+    private final Notes notes;
+    private final Map<String, SubscriptionFlow> flows = new HashMap<>();
+    private final Map<String, Long> absentSince = new HashMap<>();
+
+    Subscriptions(Surroundings task, List<String> configured) {
+        this.task = task;
+        this.configured = configured;
+        this.notes = new Notes(task.past, Notes.Section.ABSENT_SUBSCRIPTIONS);
+        notes.each(in -> absentSince.put(in.text(), in.long8()));
+    }
+
+    /** Serves the configured subscriptions. May write to the stores. */
+    void begin() {
+        configured.forEach(this::serve);
+    }
+
+    /** Serves a subscription from now on, and wakes the rows that waited for it. */
+    SubscriptionFlow serve(String name) {
+        if (removeAbsent(name)) {
+            task.lanes.wakeAll(key -> key.x().equals(name), task.now());
+        }
+        return flows.computeIfAbsent(name, any -> new SubscriptionFlow(name, task));
+    }
+
+    @Nullable
+    SubscriptionFlow served(String name) {
+        return flows.get(name);
+    }
+
+    /** Postpones a lane of a subscription that is not served, by as long as it has been absent. */
+    void postpone(Due.Wake wake, long now) {
+        String name = wake.lane().x();
+        Long since = absentSince.putIfAbsent(name, now);
+        if (since == null) {
+            notes.put(notes.key().text(name), notes.value().text(name).long8(now));
+            LOG.warn(
+                    "Rows wait for a subscription that is not configured; they go on once it is again, or are deleted by 'tailrace subscriptions forget': subscription={}",
+                    name);
+        }
+        long wait = Math.max(SHORTEST_WAIT_MILLIS, since == null ? 0 : now - since);
+        task.lanes.postpone(wake.lane(), wake.at(), now + Math.min(LONGEST_WAIT_MILLIS, wait));
+    }
+
+    /** Whether a record on the retry topic of events comes from {@code subscriptions forget}. */
+    static boolean isForgetRequest(RawRecord record) {
+        return record.is(Kind.CONTROL)
+                && record.text(HeaderName.CONTROL).equals("forget")
+                && Topics.isSubscriptionName(record.text(HeaderName.SUBSCRIPTION));
+    }
+
+    /** Deletes a part of a removed subscription's state. The task sends itself the request again until nothing is left. */
+    void forget(RawRecord request) {
+        String name = request.text(HeaderName.SUBSCRIPTION);
+        if (configured.contains(name)) {
+            LOG.warn(
+                    "Subscription is not forgotten, this router is configured with it; restart the router without it and repeat"
+                            + " 'tailrace subscriptions forget': subscription={} partition={}",
+                    name,
+                    request.partition());
+        } else if (task.lanes.forget(name, task.now(), new Budget(ROWS_PER_REQUEST, 0, () -> 0))) {
+            task.finished.forget(name);
+            removeAbsent(name);
+            LOG.info("Subscription forgotten: subscription={} partition={}", name, request.partition());
+        } else {
+            // The key leads to this partition.
+            task.output.accept(new Outgoing(request.topic(), request.key(), null, request.headers()));
+        }
+    }
+
+    private boolean removeAbsent(String name) {
+        boolean wasAbsent = absentSince.remove(name) != null;
+        if (wasAbsent) {
+            notes.delete(notes.key().text(name));
+        }
+        return wasAbsent;
+    }
+}

@@ -1,0 +1,115 @@
+package io.tailrace.router.state;
+
+import io.tailrace.router.lane.Budget;
+import io.tailrace.router.lane.ByteStore;
+import java.util.function.Consumer;
+
+/**
+ * The instant up to which scheduled commands are dispatched. Normally that is the present.
+ *
+ * <p>A task that finds a command overdue is behind, and its unread backlog may hold one that fell due earlier. While the task catches up,
+ * this clock follows the commit times of the commands that it reads. So they leave in the order they would have had without the delay.
+ * A processor cannot see the end of its input: catching up ends when the backlog has paused, or at a deadline.
+ *
+ * <p>Instants are milliseconds since 1970. For use by one stream thread at a time.
+ */
+public final class DueClock {
+
+    private static final long NONE = 0;
+
+    /** Longer than a fetch and one of the engine's Kafka transactions. */
+    private static final long PAUSE_MILLIS = 2_000;
+
+    /** Bounds the delay that a lasting lag or a wrong database clock adds. */
+    private static final long LONGEST_MILLIS = 60_000;
+
+    private final Agenda agenda;
+    private final Notes notes;
+    private long readUpTo;
+    private long endsAt = NONE;
+    private long deadline;
+
+    /** Where the last command stands that is due and queued. Stored: a later commit must not overtake it after a restart. */
+    private long queuedAt;
+
+    DueClock(Agenda agenda, ByteStore store) {
+        this.agenda = agenda;
+        this.notes = new Notes(store, Notes.Section.QUEUE_POSITION);
+        queuedAt = notes.instant();
+    }
+
+    /** Whether due commands wait for the backlog. */
+    public boolean isCatchingUp() {
+        return endsAt != NONE;
+    }
+
+    /** Commands that are due at or before the result may be dispatched. */
+    public long limit(long now) {
+        return isCatchingUp() ? Math.min(now, Math.max(readUpTo, queuedAt)) : now;
+    }
+
+    /** Starts to catch up from a past instant, for at most as long as that lies back. */
+    public void catchUp(long from, long now) {
+        if (!isCatchingUp()) {
+            readUpTo = from;
+            deadline = now + Math.min(LONGEST_MILLIS, now - from);
+            endsAt = Math.min(deadline, now + PAUSE_MILLIS);
+        }
+    }
+
+    /** Starts to catch up if stored commands fell due while the task was closed. */
+    public void opened(long now) {
+        if (agenda.isDue(now)) {
+            catchUp(Math.min(agenda.nextAt(), now - PAUSE_MILLIS), now);
+            readUpTo = NONE;
+        }
+    }
+
+    /** A raw record was read while catching up. An event only shows that the backlog goes on: its topic may be read ahead. */
+    public void read(long committed, boolean isCommand, long now) {
+        if (isCommand) {
+            readUpTo = committed;
+        }
+        if (now - committed > PAUSE_MILLIS) {
+            endsAt = Math.min(deadline, now + PAUSE_MILLIS);
+        }
+    }
+
+    /** The instant at which to queue a command that is due: its commit, but not before the last one queued. */
+    public long queuePosition(long committed, long now) {
+        return Math.min(limit(now), Math.max(committed, queuedAt));
+    }
+
+    /** A command that is due was queued at this instant, behind others. */
+    public void queued(long at) {
+        if (at != queuedAt) {
+            queuedAt = at;
+            notes.setInstant(at);
+        }
+    }
+
+    /** Fires the lanes that are due, and the commands up to the {@link #limit}. */
+    public void fire(long now, Budget budget, Consumer<Due> action) {
+        boolean wasSetBack = endsAt - now > PAUSE_MILLIS;
+        if (now >= endsAt || wasSetBack) {
+            endsAt = NONE;
+        }
+        agenda.fire(limit(now), budget, action);
+        if (queuedAt != NONE && !agenda.isDue(queuedAt)) {
+            queuedAt = NONE;
+            notes.setInstant(NONE);
+        }
+        if (!agenda.isDue(now)) {
+            endsAt = NONE;
+        } else if (isCatchingUp()) {
+            agenda.fireWakes(now, budget, action);
+        }
+    }
+
+    /** When {@link #fire} is to be called next. */
+    public long nextAt() {
+        return isCatchingUp() && !agenda.isDue(Math.max(readUpTo, queuedAt))
+                ? Math.min(endsAt, agenda.nextWakeAt())
+                : agenda.nextAt();
+    }
+}

@@ -1,0 +1,35 @@
+package io.tailrace.router.state;
+
+import io.tailrace.contract.record.Place;
+import io.tailrace.router.lane.ByteStore;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The highest epoch in which a task has dispatched a command, by source. For use by one stream thread at a time. */
+public final class Epochs {
+
+    /** Is not stored. */
+    private static final int FIRST = 1;
+
+    private final Notes notes;
+    private final Map<String, Integer> highest = new HashMap<>();
+
+    public Epochs(ByteStore store) {
+        this.notes = new Notes(store, Notes.Section.EPOCHS);
+        notes.each(in -> highest.put(in.text(), in.int4()));
+    }
+
+    /** Raises the epoch of {@code seq} to the highest of its source. */
+    public Place current(String source, Place seq) {
+        Integer epoch = highest.get(source);
+        return epoch == null || epoch <= seq.epoch() ? seq : new Place(epoch, seq.offset());
+    }
+
+    /** Records that a command was dispatched. */
+    public void dispatched(String source, Place seq) {
+        if (seq.epoch() > highest.getOrDefault(source, FIRST)) {
+            highest.put(source, seq.epoch());
+            notes.put(notes.key().text(source), notes.value().text(source).varint(seq.epoch()));
+        }
+    }
+}

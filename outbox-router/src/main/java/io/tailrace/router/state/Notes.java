@@ -1,0 +1,83 @@
+package io.tailrace.router.state;
+
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.router.lane.ByteStore;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One section of the store {@code past}. A key starts with the section's code; an older release ignores sections that it does not know. */
+public record Notes(ByteStore store, Section section) {
+
+    private static final int LAYOUT = 1;
+
+    /** Stored by position: add constants only at the end. */
+    public enum Section {
+        FINISHED_ROWS,
+        KEYS_WITH_DEAD_LETTERS,
+        SCHEDULED_COMMANDS,
+        LATEST_INSTANT,
+        ABSENT_SUBSCRIPTIONS,
+        EPOCHS,
+        QUEUE_POSITION
+    }
+
+    /** Starts a key. */
+    public ByteWriter key() {
+        return new ByteWriter(96).byte1(section.ordinal() + 1);
+    }
+
+    /** Starts a value. */
+    public ByteWriter value() {
+        return new ByteWriter(128).byte1(LAYOUT);
+    }
+
+    @Nullable
+    ByteReader get(ByteWriter key) {
+        Bytes value = store.get(key.done());
+        return value == null ? null : reader(value);
+    }
+
+    public void put(ByteWriter key, ByteWriter value) {
+        store.put(key.done(), value.done());
+    }
+
+    public void delete(ByteWriter key) {
+        store.delete(key.done());
+    }
+
+    /** Reads every value. */
+    public void each(Consumer<ByteReader> value) {
+        store.find(key().done(), end(), entry -> {
+            value.accept(reader(entry.value()));
+            return null;
+        });
+    }
+
+    boolean isEmpty() {
+        return store.find(key().done(), end(), entry -> entry) == null;
+    }
+
+    /** The value of a section that holds a single instant; 0 if there is none. */
+    long instant() {
+        ByteReader value = get(key().byte1(0));
+        return value == null ? 0 : value.long8();
+    }
+
+    void setInstant(long instant) {
+        if (instant == 0) {
+            delete(key().byte1(0));
+        } else {
+            put(key().byte1(0), value().long8(instant));
+        }
+    }
+
+    private Bytes end() {
+        return new ByteWriter(1).byte1(section.ordinal() + 2).done();
+    }
+
+    private ByteReader reader(Bytes value) {
+        return new ByteReader(value).version(LAYOUT, "a value in the store 'past'");
+    }
+}

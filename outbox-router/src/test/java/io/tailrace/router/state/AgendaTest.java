@@ -1,0 +1,169 @@
+package io.tailrace.router.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.lane.Budget;
+import io.tailrace.router.lane.MemoryStore;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
+
+class AgendaTest {
+
+    private final MemoryStore notes = new MemoryStore();
+
+    private static final RawRecord RECORD = new RawRecord("t", 0, 0, Bytes.utf8("k"), null, Headers.empty());
+
+    /** Adds, while firing too, removals, ticks and restarts at random: everything fires once, in order, never early, never late. */
+    @Property(tries = 300)
+    void everythingFiresOnceInOrderAndNeverEarly(@ForAll long seed) {
+        Random random = new Random(seed);
+        MemoryStore store = new MemoryStore();
+        MemoryStore notes = new MemoryStore();
+        long[] counted = {0};
+        Agenda agenda = new Agenda(store, notes, count -> counted[0] = count);
+        Map<String, Long> expected = new HashMap<>();
+        int[] counter = {1_000};
+        long now = 0;
+        for (int step = 0; step < 400; step++) {
+            switch (random.nextInt(8)) {
+                case 0, 1, 2 -> {
+                    long at = now + random.nextInt(200) - 20;
+                    String id = "c" + step;
+                    agenda.add(command(Math.max(0, at), step, id));
+                    expected.put(id, Math.max(0, at));
+                }
+                case 3 -> {
+                    String gone = expected.keySet().stream().findFirst().orElse("");
+                    Long at = expected.remove(gone);
+                    if (at != null) {
+                        agenda.forget("", gone);
+                    }
+                }
+                case 5 -> {
+                    String moved = expected.keySet().stream().findFirst().orElse("");
+                    if (!moved.isEmpty()) {
+                        long at = now + random.nextInt(200);
+                        agenda.add(command(at, Integer.parseInt(moved.substring(1)), moved));
+                        expected.put(moved, at);
+                    }
+                }
+                case 4 -> {
+                    now += random.nextInt(100);
+                    long instant = now;
+                    Agenda firing = agenda;
+                    List<Long> fired = new ArrayList<>();
+                    int rows = random.nextInt(5) == 0 ? 2 : 1_000;
+                    agenda.fire(now, new Budget(rows, 1_000, () -> 0), due -> {
+                        String id = ((Due.Command) due).rowId();
+                        assertThat(due.at()).isLessThanOrEqualTo(instant);
+                        assertThat(expected.remove(id)).isEqualTo(due.at());
+                        fired.add(due.at());
+                        if (random.nextInt(4) == 0) {
+                            int more = counter[0]++;
+                            long at = due.at() + random.nextInt(100);
+                            firing.add(command(at, more, "c" + more));
+                            expected.put("c" + more, at);
+                        }
+                    });
+                    assertThat(fired).isSorted().hasSizeLessThanOrEqualTo(rows);
+                    if (rows > 2) {
+                        assertThat(expected.values()).allMatch(at -> at > instant);
+                    }
+                }
+                default -> {
+                    agenda = new Agenda(store, notes, count -> counted[0] = count);
+                    agenda.begin();
+                }
+            }
+            assertThat(counted[0]).isEqualTo(expected.size());
+        }
+        agenda.fire(now + 1_000, new Budget(1_000, 1_000, () -> 0), due -> {});
+        assertThat(store.entries).isEmpty();
+        assertThat(notes.values()).isEmpty();
+        assertThat(counted[0]).isZero();
+    }
+
+    /** A release before this one kept commands that are never due, and fired others without a word. */
+    @Test
+    void whatAReleaseBeforeHasLeftIsRemovedWhenTheTaskIsOpened() {
+        MemoryStore store = new MemoryStore();
+        new Agenda(store, new MemoryStore(), count -> {}).add(command(Agenda.NOTHING_DUE, 1, "never"));
+        new Agenda(new MemoryStore(), notes, count -> {}).add(command(10, 2, "fired"));
+        Agenda agenda = new Agenda(store, notes, count -> {});
+        assertThat(agenda.covers(command(20, 3, "fired"), false)).isFalse();
+        agenda.begin();
+        assertThat(store.entries).isEmpty();
+        assertThat(notes.values()).isEmpty();
+    }
+
+    @Test
+    void noScanBeginsBeforeWhatWasFiredAlready() {
+        MemoryStore store = new MemoryStore();
+        Agenda agenda = new Agenda(store, notes, count -> {});
+        for (int i = 0; i < 1_000; i++) {
+            agenda.add(command(5, i, "c" + i));
+        }
+        List<String> order = new ArrayList<>();
+        Bytes lastFired = Bytes.of(new byte[0]);
+        while (agenda.isDue(5)) {
+            List<Due> fired = new ArrayList<>();
+            agenda.fire(5, new Budget(100, 1_000, () -> 0), fired::add);
+            // A store that still held the deleted ones as tombstones would walk over none of them.
+            byte[] bound = lastFired.array();
+            assertThat(store.scans).allMatch(from -> Arrays.compareUnsigned(from.array(), bound) >= 0);
+            store.scans.clear();
+            fired.forEach(due -> order.add(((Due.Command) due).rowId()));
+            lastFired = fired.isEmpty() ? lastFired : DueCodec.position((Due.Command) fired.get(fired.size() - 1));
+        }
+        assertThat(order).hasSize(1_000).startsWith("c0", "c1", "c2").endsWith("c999");
+    }
+
+    @Test
+    void whatIsAddedWhileFiringIsNotPassedOver() {
+        MemoryStore store = new MemoryStore();
+        Agenda agenda = new Agenda(store, notes, count -> {});
+        LaneKey lane = LaneKey.of("x", "s", "k", "-");
+        agenda.add(command(10, 1, "first"));
+        agenda.add(command(20, 2, "last"));
+        List<Long> fired = new ArrayList<>();
+        agenda.fire(20, new Budget(100, 1_000, () -> 0), due -> {
+            fired.add(due.at());
+            if (due.at() == 10) {
+                agenda.add(lane, 3);
+            }
+        });
+        assertThat(fired).containsExactlyInAnyOrder(10L, 20L, 3L);
+        assertThat(agenda.isDue(Long.MAX_VALUE - 1)).isFalse();
+    }
+
+    @Test
+    void whatIsAddedBetweenTwoThatWereReadFiresBetweenThem() {
+        Agenda agenda = new Agenda(new MemoryStore(), notes, count -> {});
+        agenda.add(command(10, 1, "first"));
+        agenda.add(command(20, 2, "last"));
+        List<Long> fired = new ArrayList<>();
+        agenda.fire(20, new Budget(100, 1_000, () -> 0), due -> {
+            fired.add(due.at());
+            if (due.at() == 10) {
+                agenda.add(command(15, 3, "between"));
+            }
+        });
+        assertThat(fired).containsExactly(10L, 15L, 20L);
+    }
+
+    private static Due.Command command(long at, int offset, String id) {
+        return new Due.Command(at, new Place(1, offset), 0, id, RECORD);
+    }
+}
