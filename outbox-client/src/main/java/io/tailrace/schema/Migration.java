@@ -6,41 +6,141 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * One step of the schema: a file {@code V<version>__<description>.sql} that only adds.
+ * One SQL file of the schema, and its row in {@code schema_version}.
  *
- * @param version counted from 1; two parts may have one version
- * @param description the rest of the file's name
- * @param part the part of the schema that it belongs to
- * @param tables what it creates, by the names used unless configured otherwise
+ * @param version two files may share one; {@link #REVISION} for a repeatable file
+ * @param part the smallest scope that needs it
+ * @param tables the tables that it creates, by their default names
  */
-record Migration(int version, String description, Scope part, List<String> tables) {
+record Migration(Kind kind, int version, String description, Scope part, List<String> tables) {
+
+    enum Kind {
+        /** {@code V<version>__<description>.sql} adds tables, columns or indexes. It is applied once and never changed after a release. */
+        VERSIONED,
+        /** A version of release 0.1.0 that held only functions. It has no file, but that release would apply it if its row were missing. */
+        RETIRED,
+        /** {@code R__<topic>.sql} defines functions, views and triggers. It is applied again when its checksum changes. */
+        REPEATABLE
+    }
+
+    /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
+    static final int REVISION = 1;
+
+    static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
+
+    /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
+    static final List<Migration> ALL = List.of(
+            versioned(1, "inbox", Scope.INBOX, "delivery"),
+            repeatable("ids", Scope.ALL),
+            TABLES,
+            retired(2, "claim", Scope.ALL),
+            retired(3, "messages", Scope.ALL),
+            versioned(4, "holds", Scope.ALL),
+            retired(5, "deliveries", Scope.INBOX),
+            versioned(6, "external", Scope.ALL),
+            versioned(7, "delivery_halts", Scope.INBOX),
+            versioned(7, "command_halts", Scope.ALL),
+            versioned(8, "held_events", Scope.ALL),
+            retired(9, "deliveries_by_id", Scope.INBOX),
+            retired(9, "commands_by_id", Scope.ALL),
+            retired(10, "renew", Scope.ALL),
+            versioned(11, "delivery_guard", Scope.INBOX),
+            versioned(11, "command_guard", Scope.ALL),
+            versioned(12, "reruns", Scope.INBOX),
+            versioned(12, "limits", Scope.ALL, "dated_event"),
+            versioned(13, "probe_order", Scope.ALL),
+            repeatable("inbox", Scope.INBOX),
+            repeatable("delivery_claims", Scope.INBOX),
+            repeatable("command_claims", Scope.ALL),
+            repeatable("external_claims", Scope.ALL),
+            repeatable("commands", Scope.ALL),
+            repeatable("pauses", Scope.ALL),
+            repeatable("emit", Scope.ALL),
+            repeatable("inserts", Scope.ALL));
+
+    private static final Map<String, String> RELEASED_CHECKSUMS = Template.resource("released_checksums.properties")
+            .lines()
+            .filter(line -> !line.startsWith("#"))
+            .map(line -> line.split("=", 2))
+            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+
+    private static final Pattern FUNCTION = Pattern.compile("REPLACE FUNCTION \\$\\{schema}\\.(\\w+)");
+
+    private static final String RECORD = """
+            INSERT INTO ${schema}.schema_version (version, description, checksum) VALUES (%s, '%s', '%s')
+                ON CONFLICT (version, description) DO UPDATE SET checksum = excluded.checksum, applied_at = excluded.applied_at;
+            """;
+
+    private static Migration versioned(int version, String description, Scope part, String... tables) {
+        return new Migration(Kind.VERSIONED, version, description, part, List.of(tables));
+    }
+
+    private static Migration retired(int version, String description, Scope part) {
+        return new Migration(Kind.RETIRED, version, description, part, List.of());
+    }
+
+    private static Migration repeatable(String topic, Scope part) {
+        return new Migration(Kind.REPEATABLE, REVISION, "R__" + topic, part, List.of());
+    }
+
+    static List<Migration> of(Scope scope) {
+        return ALL.stream()
+                .filter(migration -> scope.contains(migration.part()))
+                .toList();
+    }
 
     String label() {
-        return label(version, description);
+        return name().replace("__", " ");
     }
 
-    static String label(int version, String description) {
-        return numbered(version) + " " + description;
+    /** The statements that apply and record it, for one transaction. */
+    String sql(Template template) {
+        String statements = switch (kind) {
+            case VERSIONED -> template.fill(text());
+            case RETIRED -> "-- Its functions are in the repeatable files.\n";
+            case REPEATABLE ->
+                template.with("definitions", template.fill(text()))
+                        .with("functions", functionNames())
+                        .with("first_function", part == Scope.ALL ? "new_id()" : "lock_key(text, uuid)")
+                        .fillResource("repeatable.sql");
+        };
+        return "-- " + label() + "\n" + statements + "\n"
+                + template.fill(RECORD.formatted(version, description, checksum()));
     }
 
-    /** In any locale: the files are called so. */
-    private static String numbered(int version) {
-        return String.format(Locale.ROOT, "V%03d", version);
-    }
-
-    String text() {
-        return Template.resource(numbered(version) + "__" + description + ".sql");
-    }
-
-    /** Of the text before names are filled in, so that it is the same in every database. */
+    /** Computed before names are filled in, so it is the same in every database. */
     String checksum() {
+        String released = RELEASED_CHECKSUMS.get(name());
+        return released == null ? sha256(text()) : released;
+    }
+
+    static String sha256(String text) {
         try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text().getBytes(StandardCharsets.UTF_8));
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(digest);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java runtime has SHA-256", e);
         }
+    }
+
+    String name() {
+        return kind == Kind.REPEATABLE ? description : String.format(Locale.ROOT, "V%03d__%s", version, description);
+    }
+
+    String text() {
+        return Template.resource(name() + ".sql");
+    }
+
+    private String functionNames() {
+        return FUNCTION.matcher(text())
+                .results()
+                .map(match -> Template.literal(match.group(1)))
+                .distinct()
+                .collect(Collectors.joining(", "));
     }
 }

@@ -5,7 +5,6 @@ import io.tailrace.contract.name.TableNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,15 +50,25 @@ final class Migrator {
         return new MigrationReport(done, Prerequisites.notes(connection, tables));
     }
 
-    /** Checks what stands, and returns the versions to apply. */
-    private List<Migration> missing() throws SQLException {
-        Map<String, String> applied = applied();
-        refuseOtherTexts(applied);
-        List<Migration> missing = Migrations.of(scope).stream()
-                .filter(migration -> !applied.containsKey(migration.label()))
-                .toList();
-        refuseForeignTables(missing);
-        if (scope == Scope.ALL && applied.containsKey(Migrations.SOURCE_TABLE.label())) {
+    /** Checks the existing objects, creates the schema and its version table if needed, and returns the files to apply. */
+    private List<Migration> prepare() throws SQLException {
+        Shape actual = Shape.read(connection, tables);
+        if (!Jdbc.exists(connection, "SELECT FROM pg_catalog.pg_namespace WHERE nspname = ?", tables.schema())) {
+            Jdbc.run(connection, template.fill("CREATE SCHEMA ${schema}"));
+            done.add("created schema " + tables.schema());
+        }
+        if (actual.relations().contains("schema_version")) {
+            Shape expected = Shape.expected(scope).only(List.of("schema_version"));
+            refuse(ShapeComparison.of(tables, expected, actual), "a foreign table has this name");
+        } else {
+            Jdbc.run(connection, template.fillResource("schema_version.sql"));
+        }
+        MigrationHistory history = MigrationHistory.read(connection, template);
+        List<Migration> missing =
+                Migration.of(scope).stream().filter(history::needs).toList();
+        refuseForeignTables(missing, actual);
+        refuseForeignFunctions(history, actual);
+        if (scope == Scope.ALL && !missing.contains(Migration.TABLES)) {
             refuseOtherOwner();
         }
         return missing;
@@ -68,11 +77,10 @@ final class Migrator {
     /** Each step is a transaction under the migration lock, and looks again at what another migration may have done. */
     private void steps(Grants grants) throws SQLException {
         List<Migration> missing = new ArrayList<>();
-        busy.waiting("reading the schema's version", () -> {
-            missing.addAll(missing());
-            versionTable();
-        });
-        versions(missing);
+        busy.waiting("reading the schema's version", () -> missing.addAll(prepare()));
+        for (Migration migration : missing) {
+            busy.change(migration.label(), () -> apply(migration));
+        }
         refuse(
                 ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)),
                 "the tables are not as this release expects them");
@@ -86,38 +94,25 @@ final class Migrator {
         }
     }
 
-    /** Label to checksum; empty when nothing was ever applied. */
-    private Map<String, String> applied() throws SQLException {
-        Map<String, String> applied = new HashMap<>();
-        if (tableExists("schema_version")) {
-            Shape expected = Shape.expected(scope).only(List.of("schema_version"));
-            refuse(
-                    ShapeComparison.of(tables, expected, Shape.read(connection, tables)),
-                    "a foreign table has this name");
-            Jdbc.list(
-                    connection,
-                    template.fill("SELECT version, description, checksum FROM ${schema}.schema_version"),
-                    row -> applied.put(Migration.label(row.getInt(1), row.getString(2)), row.getString(3)));
+    /** CREATE OR REPLACE would overwrite an application's function in a shared schema. */
+    private void refuseForeignFunctions(MigrationHistory history, Shape actual) {
+        if (history.has(scope)) {
+            return;
         }
-        return applied;
-    }
-
-    private void refuseOtherTexts(Map<String, String> applied) {
-        List<String> problems = Migrations.ALL.stream()
-                .filter(migration -> applied.containsKey(migration.label())
-                        && !migration.checksum().equals(applied.get(migration.label())))
-                .map(migration ->
-                        "%s was applied with another text than this release has (checksum %s there, %s here): this database was made by a changed build. Fix: run the build that made it, or begin with an empty schema"
-                                .formatted(migration.label(), applied.get(migration.label()), migration.checksum()))
-                .toList();
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems);
+        List<String> foreign = new ArrayList<>(actual.functions());
+        foreign.retainAll(Shape.expected(scope).functions());
+        if (history.has(Scope.INBOX)) {
+            foreign.removeAll(Shape.expected(Scope.INBOX).functions());
+        }
+        if (!foreign.isEmpty()) {
+            throw new StartRefused(
+                    "schema %s has functions that Tailrace did not create: %s. Fix: rename them, or configure another schema"
+                            .formatted(tables.schema(), String.join(", ", foreign)));
         }
     }
 
     /** A table that a missing version would make is there already: somebody else made it, whatever it looks like. */
-    private void refuseForeignTables(List<Migration> missing) throws SQLException {
-        Shape actual = Shape.read(connection, tables);
+    private void refuseForeignTables(List<Migration> missing, Shape actual) {
         List<String> foreign = missing.stream()
                 .flatMap(migration -> migration.tables().stream())
                 .filter(actual.relations()::contains)
@@ -146,37 +141,10 @@ final class Migrator {
         }
     }
 
-    private void versionTable() throws SQLException {
-        if (!Jdbc.exists(connection, "SELECT FROM pg_catalog.pg_namespace WHERE nspname = ?", tables.schema())) {
-            Jdbc.run(connection, template.fill("CREATE SCHEMA ${schema}"));
-            done.add("created schema " + tables.schema());
-        }
-        if (!tableExists("schema_version")) {
-            Jdbc.run(connection, template.fillResource("schema_version.sql"));
-        }
-    }
-
-    private void versions(List<Migration> missing) throws SQLException {
-        for (Migration migration : missing) {
-            busy.change(migration.label(), () -> {
-                if (Jdbc.exists(
-                        connection,
-                        template.fill("SELECT FROM ${schema}.schema_version WHERE version = ? AND description = ?"),
-                        migration.version(),
-                        migration.description())) {
-                    return;
-                }
-                Jdbc.run(connection, template.fill(migration.text()));
-                Jdbc.list(
-                        connection,
-                        template.fill(
-                                "INSERT INTO ${schema}.schema_version (version, description, checksum) VALUES (?, ?, ?) RETURNING version"),
-                        row -> true,
-                        migration.version(),
-                        migration.description(),
-                        migration.checksum());
-                done.add("applied " + migration.label());
-            });
+    private void apply(Migration migration) throws SQLException {
+        if (MigrationHistory.read(connection, template).needs(migration)) {
+            Jdbc.run(connection, migration.sql(template));
+            done.add("applied " + migration.label());
         }
     }
 
@@ -260,14 +228,6 @@ final class Migrator {
                             (SELECT string_agg(concat(f.proname, f.proacl), '' ORDER BY f.oid) FROM pg_catalog.pg_proc f WHERE f.pronamespace = n.oid))
                         FROM pg_catalog.pg_namespace n WHERE n.nspname = ?""", row -> row.getString(1), tables.schema())
                 .orElse("");
-    }
-
-    private boolean tableExists(String name) throws SQLException {
-        return Jdbc.exists(
-                connection,
-                "SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ? AND c.relname = ?",
-                tables.schema(),
-                name);
     }
 
     private static void refuse(List<Difference> differences, String head) {

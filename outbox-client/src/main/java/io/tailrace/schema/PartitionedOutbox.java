@@ -16,8 +16,11 @@ final class PartitionedOutbox {
     private PartitionedOutbox() {}
 
     static String sql(TableNames tables, Ownership ownership) {
-        return withPartition(withPartition(Template.of(tables).with(ownership), tables, "default"), tables, "first")
-                .fillResource("partition_outbox.sql");
+        return template(tables, ownership).fillResource("partition_outbox.sql");
+    }
+
+    static Template template(TableNames tables, Ownership ownership) {
+        return withPartition(withPartition(Template.of(tables).with(ownership), tables, "default"), tables, "first");
     }
 
     /** @return false when it is partitioned already */

@@ -101,7 +101,7 @@ public final class Schema {
 
     /** What {@link #partitionOutbox} does, as plain SQL to run after that of {@link #script}. */
     public static String partitionScript(TableNames tables, Ownership ownership) {
-        return "\nBEGIN;\n\n" + PartitionedOutbox.sql(tables, ownership) + "\nCOMMIT;\n";
+        return Script.transaction(PartitionedOutbox.sql(tables, ownership));
     }
 
     /** As {@link #differences(Connection, TableNames, Scope)} for {@link Scope#ALL}. */

@@ -88,6 +88,13 @@ final class Shape {
                 .collect(Collectors.toSet());
     }
 
+    List<String> functions() {
+        return definitions.keySet().stream()
+                .filter(aspect -> aspect.kind().equals("function"))
+                .map(Aspect::name)
+                .toList();
+    }
+
     /** Only these relations, and no functions. */
     Shape only(List<String> relations) {
         Map<Aspect, String> kept = new TreeMap<>(definitions);

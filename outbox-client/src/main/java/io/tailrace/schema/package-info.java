@@ -2,10 +2,10 @@
  * The database side: the tables that applications write, the functions by which commands are changed, and the publication and slot
  * through which committed rows leave.
  *
- * <p>The SQL stands in resource files, one for each version and part, in the order of {@link io.tailrace.schema.Migrations}; a version
- * that was released is never edited, only followed, and only by what the release before can live with. {@link
- * io.tailrace.schema.Schema} prints them, applies them, and compares what stands in a database with what should. The order is
- * tables → publication → slot → source row → grants, so that no row can be written that nobody captures.
+ * <p>Tables are in versioned SQL files; functions, views and triggers are in repeatable files by topic. {@link
+ * io.tailrace.schema.Migration} lists both. The previous release must keep working after every change. {@link
+ * io.tailrace.schema.Schema} prints, applies and checks them. The order is tables, functions, publication, slot, source row, grants, so
+ * that every row is captured.
  */
 @NullMarked
 package io.tailrace.schema;

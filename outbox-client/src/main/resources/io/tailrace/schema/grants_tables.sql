@@ -1,4 +1,5 @@
--- Last of all: no row can be written that nobody captures. Column by column, so that fill_command guards the executor's columns.
+-- Granted last, so that no row is written before the slot exists. Column by column, so that fill_command guards the executor's
+-- columns.
 GRANT INSERT ON ${outbox} TO ${role};
 GRANT INSERT (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at, dedup_key, max_attempts,
         tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, status, turn, attempts, place, not_before, hold,

@@ -1,4 +1,4 @@
--- A role that inserts rows and handles no events. Whoever may write in the inbox can note an event of any subscription as handled.
+-- A role that only inserts rows. The inbox functions would let it mark any event as handled.
 GRANT USAGE ON SCHEMA ${schema} TO ${role};
 REVOKE EXECUTE ON FUNCTION
     ${schema}.begin_delivery(text, uuid),

@@ -1,7 +1,6 @@
--- The outbox becomes a partition of a partitioned table of the same name and shape, by occurred_at, with the rows that it has. It takes the months that
--- they are of, to the end of this month, or of the next one if that is less than a week away; further partitions are made beside it, and no row has to
--- be moved: a row that is moved is an INSERT to the log, and is published again. In one transaction, which waits for those that write to the table
--- now: no row is missed, none is published twice.
+-- Partitions the outbox by occurred_at. The old table becomes a partition that ends with this month, or with the next if that starts
+-- within a week. Later partitions then need no rows moved; a moved row would be published again. Runs in one transaction that waits
+-- for current writers, so no row is missed or published twice.
 SET LOCAL lock_timeout = '5s';
 DO $sql$
 DECLARE
@@ -15,18 +14,21 @@ DECLARE
     granted record;
 BEGIN
     SELECT min(occurred_at) INTO oldest FROM ${outbox};
-    -- The view first, as an INSERT through it locks them.
+    -- Lock the view first, in the same order as an INSERT through it.
     IF has_view THEN
         LOCK TABLE ${schema}.outbox_insert IN ACCESS EXCLUSIVE MODE;
     END IF;
     LOCK TABLE ${outbox} IN ACCESS EXCLUSIVE MODE;
     IF (SELECT relkind <> 'r' FROM pg_catalog.pg_class WHERE oid = ${outbox_text}::regclass) THEN
-        RAISE EXCEPTION '% is partitioned already', ${outbox_text};
+        RAISE EXCEPTION '% is already partitioned', ${outbox_text};
     END IF;
     SELECT pg_catalog.json_object_agg(tgname, pg_catalog.pg_get_triggerdef(oid)) INTO triggers FROM pg_catalog.pg_trigger
         WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time');
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
+    EXECUTE pg_catalog.format('COMMENT ON TABLE %s IS %L', ${outbox_text},
+        pg_catalog.obj_description(${outbox_first_text}::regclass, 'pg_class'));
+    COMMENT ON TABLE ${outbox_first} IS NULL;
     -- LIKE copies no triggers. Every partition gets those of the root.
     FOR own IN SELECT * FROM pg_catalog.json_each_text(triggers) LOOP
         EXECUTE pg_catalog.format('DROP TRIGGER %I ON %s', own.key, ${outbox_first_text});
@@ -36,7 +38,7 @@ BEGIN
     IF has_view THEN
         CREATE OR REPLACE VIEW ${schema}.outbox_insert WITH (security_barrier) AS SELECT * FROM ${outbox} WHERE false;
     END IF;
-    -- What the partition was not read for, the whole cannot claim.
+    -- A constraint that is NOT VALID on the partition must be NOT VALID on the root.
     FOR unread IN SELECT conname, pg_catalog.pg_get_constraintdef(oid) AS definition FROM pg_catalog.pg_constraint
             WHERE conrelid = ${outbox_first_text}::regclass AND contype = 'c' AND NOT convalidated
     LOOP
@@ -51,7 +53,7 @@ BEGIN
             ${outbox_first_text}, date_trunc('month', oldest AT TIME ZONE 'UTC') AT TIME ZONE 'UTC', ends);
         CREATE TABLE ${outbox_default} PARTITION OF ${outbox} DEFAULT;
     EXCEPTION WHEN check_violation THEN
-        -- It has no rows, or some of a later time: all months stay free for other partitions.
+        -- The table is empty or has rows of a later time. As the default partition it reserves no month.
         ALTER TABLE ${outbox_first} RENAME TO ${outbox_default_name};
         ALTER TABLE ${outbox} ATTACH PARTITION ${outbox_default} DEFAULT;
     END;
@@ -64,7 +66,7 @@ BEGIN
     LOOP
         EXECUTE pg_catalog.format('GRANT %s (%I) ON %s TO %s', granted.privilege_type, granted.attname, ${outbox_text}, granted.role);
     END LOOP;
-    -- Who inserts by the root needs no right on a partition; who cleans up does.
+    -- Inserts need privileges on the root only. Clean-up also needs them on the partitions.
     FOR granted IN
         SELECT t.name, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE pg_catalog.quote_ident(pg_catalog.pg_get_userbyid(grantee)) END AS role,
             privilege_type AS privilege, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END AS further

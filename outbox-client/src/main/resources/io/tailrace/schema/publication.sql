@@ -1,5 +1,4 @@
--- INSERT only, and only the columns that are carried: what is not published costs neither WAL decoding nor wire. A partitioned
--- outbox is published under its own name.
+-- Publishes only INSERT and only the captured columns, which saves decoding and traffic. Partitions use the name of their root.
 CREATE PUBLICATION ${publication} FOR TABLE
     ${outbox} (${outbox_columns}),
     ${command} (${command_columns})

@@ -1,4 +1,4 @@
--- Which migrations have been applied, and with what text.
+-- The applied files and their checksums. For a repeatable file, version is the revision of the build that applied it.
 CREATE TABLE ${schema}.schema_version (
     version     integer NOT NULL,
     description text NOT NULL,

@@ -1,5 +1,5 @@
--- What stands in a schema, one line for each aspect, free of the names that can be configured. Reads catalogs only: no locks that
--- anybody would feel. Parameters: schema, outbox, command table; run with search_path = pg_catalog, so that names come qualified.
+-- Describes a schema, one row for each aspect, with default names in place of configured ones. Reads catalogs only.
+-- Parameters: outbox, command table, schema. Run with search_path = pg_catalog, so that names are qualified.
 WITH place AS (
     SELECT n.oid AS schema, quote_ident(n.nspname) || '.' AS prefix, ?::text AS outbox, ?::text AS command
     FROM pg_namespace n WHERE n.nspname = ?
@@ -38,7 +38,7 @@ WITH place AS (
         WHERE NOT EXISTS (SELECT FROM pg_constraint k WHERE k.conindid = i.indexrelid)
     UNION ALL
     SELECT r.name, CASE k.contype WHEN 'c' THEN 'check' WHEN 'f' THEN 'foreign key' ELSE 'constraint' END,
-            -- Whether the rows of before were looked at makes no difference to those that come.
+            -- NOT VALID makes no difference to new rows.
             replace(pg_get_constraintdef(k.oid), ' NOT VALID', ''), 'present'
         FROM relation r JOIN pg_constraint k ON k.conrelid = r.oid AND k.contype IN ('c', 'f', 'p', 'u', 'x')
     UNION ALL

@@ -1,4 +1,4 @@
--- The owner of these tables. An engine of another namespace or slot is refused: it would publish every row twice.
+-- Records the owner. An engine with another namespace or slot is refused, because it would publish every row twice.
 INSERT INTO ${schema}.source (namespace, slot, publication, slot_created_lsn)
     SELECT ${namespace_text}, s.slot_name, ${publication_text}, s.confirmed_flush_lsn
     FROM pg_catalog.pg_replication_slots s

@@ -68,4 +68,13 @@ final class Database {
             }
         }
     }
+
+    /** Applies the files of this build, without publication and slot. */
+    static void install(Connection connection, Scope scope) throws SQLException {
+        Template template = Template.of(TableNames.DEFAULT);
+        Jdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fillResource("schema_version.sql"));
+        for (Migration migration : Migration.of(scope)) {
+            Jdbc.run(connection, migration.sql(template));
+        }
+    }
 }

@@ -34,6 +34,7 @@ class MigrateTest {
                 .containsExactly(
                         "created schema tailrace",
                         "applied V001 inbox",
+                        "applied R ids",
                         "applied V001 tables",
                         "applied V002 claim",
                         "applied V003 messages",
@@ -48,10 +49,17 @@ class MigrateTest {
                         "applied V010 renew",
                         "applied V011 delivery_guard",
                         "applied V011 command_guard",
-                        "applied V012 delivery_fence",
-                        "applied V012 command_fence",
+                        "applied V012 reruns",
                         "applied V012 limits",
                         "applied V013 probe_order",
+                        "applied R inbox",
+                        "applied R delivery_claims",
+                        "applied R command_claims",
+                        "applied R external_claims",
+                        "applied R commands",
+                        "applied R pauses",
+                        "applied R emit",
+                        "applied R inserts",
                         "created publication " + owner.publication(),
                         "created slot " + owner.slot(),
                         "wrote the owner: namespace %s, slot %s, publication %s"
@@ -347,7 +355,9 @@ class MigrateTest {
                             "applied V007 delivery_halts",
                             "applied V009 deliveries_by_id",
                             "applied V011 delivery_guard",
-                            "applied V012 delivery_fence");
+                            "applied V012 reruns",
+                            "applied R inbox",
+                            "applied R delivery_claims");
         }
     }
 }

@@ -119,8 +119,8 @@ class PartitionedOutboxTest {
                     DROP FUNCTION tailrace.record_insert_time() CASCADE;
                     DROP TABLE tailrace.dated_event CASCADE;
                     ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
-                    DELETE FROM tailrace.schema_version WHERE description = 'limits'""");
-            assertThat(Database.migrate(stack).done()).containsExactly("applied V012 limits");
+                    DELETE FROM tailrace.schema_version WHERE description IN ('limits', 'R__inserts')""");
+            assertThat(Database.migrate(stack).done()).containsExactly("applied V012 limits", "applied R inserts");
             assertThat(
                             Database.rows(
                                     connection,

@@ -19,13 +19,7 @@ class ShapeFilesTest {
     @EnumSource
     void theFileSaysWhatTheMigrationsMake(Scope scope, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
-            for (Migration migration : Migrations.of(scope)) {
-                if (migration.equals(Migrations.ALL.get(0))) {
-                    Jdbc.run(connection, "CREATE SCHEMA tailrace");
-                    Jdbc.run(connection, Template.of(TableNames.DEFAULT).fillResource("schema_version.sql"));
-                }
-                Jdbc.run(connection, Template.of(TableNames.DEFAULT).fill(migration.text()));
-            }
+            Database.install(connection, scope);
             String made = Shape.read(connection, TableNames.DEFAULT).print();
             if (System.getProperty("tailrace.shape.update") != null) {
                 Files.writeString(Path.of("src/main/resources/io/tailrace/schema", Shape.fileOf(scope)), made);

@@ -1,18 +1,16 @@
--- Events without a row: a message in the WAL, in the caller's transaction and in order with its rows. Nothing is stored, so nothing can
--- be queried, cleaned up, or published again once it has been read.
+-- Events without a row: transactional WAL messages. They cannot be queried or published again.
 
--- Writes one event and returns its id, which is ce_id of every record of it. Takes what a row of the outbox takes, and refuses what
--- that would refuse.
+-- Writes one event and returns its id. Accepts the same values as the outbox table.
 --
--- The content of the message is, in UTF-8 but for a binary payload,
---     v1 <lengths>;<values>
--- with the lengths in bytes of the fifteen values in the order below, parted by commas, '-' for null, and the values one after the
--- other: schema, id, event_name, event_version, ordering_key, content_type, headers, tenant_id, user_id, user_roles, correlation_id,
--- causation_id, traceparent, payload, payload_binary. The schema says whose it is: every reader of this database hears it.
+-- The message is "v1 <lengths>;<values>", in UTF-8 except for a binary payload. Lengths are in bytes and separated by commas, with
+-- '-' for null. The values follow without separators: schema, id, event_name, event_version, ordering_key, content_type, headers,
+-- tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, payload, payload_binary. Every engine on this database
+-- receives the message and filters by schema.
 --
--- A message too large for its topic would lose its payload, as there is no row that keeps it; so it is refused here. Most bytes of a
--- message: the setting tailrace.max_message_bytes, else 960 KiB, which is what topics of 1 MiB take in any case.
-CREATE FUNCTION ${schema}.emit(
+-- A message too large for its topic would lose its payload, so it is refused. The limit is the database's setting
+-- tailrace.max_message_bytes, by default 960 KiB for topics of 1 MiB. A session or role can only lower it. The record must also fit
+-- source.max_record_bytes.
+CREATE OR REPLACE FUNCTION ${schema}.emit(
         event_name text, ordering_key text DEFAULT NULL, payload json DEFAULT NULL, payload_binary bytea DEFAULT NULL,
         content_type text DEFAULT NULL, headers json DEFAULT NULL, event_version integer DEFAULT NULL,
         tenant_id text DEFAULT NULL, user_id text DEFAULT NULL, user_roles text DEFAULT NULL,
@@ -24,7 +22,8 @@ DECLARE
     head text;
     lsn pg_lsn;
     bytes bigint;
-    most bigint := coalesce(nullif(current_setting('tailrace.max_message_bytes', true), '')::bigint, 983040);
+    own bigint := nullif(current_setting('tailrace.max_message_bytes', true), '')::bigint;
+    most bigint;
 BEGIN
     IF event_name IS NULL THEN
         RAISE not_null_violation USING MESSAGE = 'emit: event_name is null';
@@ -50,12 +49,29 @@ BEGIN
         || concat(${schema_text}, made, event_name, event_version, ordering_key, content_type, headers, tenant_id, user_id,
             user_roles, correlation_id, causation_id, traceparent);
     bytes := octet_length(head) + coalesce(octet_length(payload::text), octet_length(payload_binary), 0);
-    IF bytes > most THEN
-        RAISE program_limit_exceeded USING
-            MESSAGE = format('emit: the message takes %s bytes, at most %s are allowed', bytes, most),
-            HINT = 'Set tailrace.max_message_bytes of the database to topics.max-message-bytes less 64 KiB, or insert a row instead.';
+    -- Every topic accepts 8 KiB, so most messages skip these queries.
+    IF bytes > least(own, 8192) THEN
+        SELECT split_part(u.setting, '=', 2)::bigint INTO most
+            FROM pg_db_role_setting s, unnest(s.setconfig) AS u (setting)
+            WHERE s.setrole = 0 AND s.setdatabase IN (0, (SELECT d.oid FROM pg_database d WHERE d.datname = current_database()))
+                AND u.setting LIKE 'tailrace.max\_message\_bytes=%'
+            ORDER BY s.setdatabase DESC LIMIT 1;
+        most := least(own, coalesce(most, 983040));
+        IF bytes > most THEN
+            RAISE program_limit_exceeded USING
+                MESSAGE = format('emit: the message has %s bytes, at most %s are allowed', bytes, most),
+                HINT = 'Run ALTER DATABASE … SET tailrace.max_message_bytes = … (topics.max-message-bytes less 64 KiB), or insert a row instead.';
+        END IF;
+        -- An upper bound of the engine's measure: the key twice, header names three times, and the engine's own headers.
+        bytes := bytes + coalesce(octet_length(ordering_key), 0) + 2 * coalesce(octet_length(headers::text), 0) + 3072;
+        SELECT s.max_record_bytes INTO most FROM ${schema}.source s;
+        IF bytes > most THEN
+            RAISE program_limit_exceeded USING
+                MESSAGE = format('emit: the record needs up to %s bytes, the raw topic accepts %s', bytes, most),
+                HINT = 'Raise topics.max-message-bytes and start the engine with it, or insert a row instead.';
+        END IF;
     END IF;
-    -- An assignment, not PERFORM: it is evaluated without a query around it.
+    -- An assignment is cheaper than PERFORM, which runs a query.
     IF payload_binary IS NULL THEN
         lsn := pg_logical_emit_message(true, 'tailrace.outbox', concat(head, payload));
     ELSE
@@ -64,6 +80,3 @@ BEGIN
     RETURN made;
 END
 $sql$;
-
-REVOKE ALL ON FUNCTION ${schema}.emit(text, text, json, bytea, text, json, integer, text, text, text, text, text, text, uuid)
-    FROM PUBLIC;

@@ -1,14 +1,13 @@
--- How a worker of a subscription claims an event and writes down what became of it: what V002 is to commands. The row is the only
--- authority here too, but an event that has never failed has none: a success writes it in the handler's transaction, a failure writes it
--- first. PL/pgSQL, VOLATILE, READ COMMITTED: each statement has a snapshot of its own. Needs nothing but the inbox.
+-- How an executor claims an event and records the result. R__command_claims.sql explains the terms. Needs only the inbox.
+-- An event has no delivery row until it completes, fails or has to wait.
 
--- An instant in milliseconds since 1970, rounded up so that nothing is early.
-CREATE FUNCTION ${schema}.delivery_millis(instant timestamptz) RETURNS bigint
+-- Epoch milliseconds, rounded up so that nothing runs early.
+CREATE OR REPLACE FUNCTION ${schema}.delivery_millis(instant timestamptz) RETURNS bigint
     LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
     RETURN pg_catalog.ceil(EXTRACT(epoch FROM instant) * 1000)::bigint;
 
--- Milliseconds from now until an instant, rounded up, 0 when there is none or it has passed.
-CREATE FUNCTION ${schema}.delivery_wait(instant timestamptz) RETURNS bigint
+-- Milliseconds until an instant, rounded up. 0 if it is null or past.
+CREATE OR REPLACE FUNCTION ${schema}.delivery_wait(instant timestamptz) RETURNS bigint
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
     SELECT CASE
         WHEN instant IS NULL OR instant <= clock_timestamp() THEN 0
@@ -16,29 +15,27 @@ CREATE FUNCTION ${schema}.delivery_wait(instant timestamptz) RETURNS bigint
     END;
 $sql$;
 
--- The waiting row of a key that stands before a place, if there is one: the order guard.
--- Index: (subscription, source, ordering_key, place), partial, nearly empty.
-CREATE FUNCTION ${schema}.delivery_before(p_subscription text, p_source text, p_key text, p_place bigint, p_asking uuid) RETURNS uuid
+-- The first earlier event that blocks the key: a pending one, or a dead one that stops the key.
+-- Index: (subscription, source, ordering_key, place).
+CREATE OR REPLACE FUNCTION ${schema}.delivery_before(p_subscription text, p_source text, p_key text, p_place bigint, p_asking uuid) RETURNS uuid
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
     SELECT d.event_id FROM ${schema}.delivery d
         WHERE d.subscription = p_subscription AND d.source = p_source AND d.ordering_key = p_key AND d.place < p_place
-            AND d.place IS NOT NULL AND d.status IN ('PENDING', 'DEAD')
-            AND d.status = 'PENDING' AND d.event_id <> p_asking
+            AND d.place IS NOT NULL AND (d.status = 'PENDING' OR d.halts) AND d.event_id <> p_asking
         ORDER BY d.place LIMIT 1;
 $sql$;
 
--- Takes an event for one transaction and says what to do with it:
---   BUSY     another transaction has the key or the row: step back, use nothing
---   SETTLED  completed or cancelled, or dead and known to be by all
---   REPEAT   the row has a higher turn: another worker settled this one; repeat its outcome, run nothing
---   DEAD     dead at this very turn, and nobody has replayed it
---   EARLY    not due by the clock of the database for another "wait_ms"
---   BEHIND   a row of the key with a smaller place waits: "met"
---   RUN      it is the caller's until the transaction ends
--- A dead row that is replayed at its turn is pending again, with a new budget, if this transaction commits.
--- Locks, in this order: advisory on (subscription, source, key); advisory on (subscription, id), which those who know no row yet have in
--- common; the row, FOR UPDATE. Index: primary key.
-CREATE FUNCTION ${schema}.claim_delivery(
+-- Claims an event for this transaction. The verdict is:
+--   BUSY     the key or the row is locked; retry later without using an attempt
+--   SETTLED  completed, cancelled, or dead with its dead letter written
+--   REPEAT   the row has a higher revision than the record; report the stored result again
+--   DEAD     dead at this revision and not replayed
+--   EARLY    due in wait_ms
+--   BEHIND   blocked by the earlier event "met"
+--   RUN      the caller runs the handler
+-- A replay at the row's revision makes a dead row pending and resets its attempts.
+-- Locks, in order: advisory (subscription, source, key), advisory (subscription, id), the row.
+CREATE OR REPLACE FUNCTION ${schema}.claim_delivery(
         p_subscription text, p_id uuid, p_source text, p_key text, p_place bigint, p_turn integer, p_replay boolean, p_bury boolean,
         p_since_ms bigint, p_limit_ms integer,
         OUT verdict text, OUT wait_ms bigint, OUT met uuid, OUT claim_xid bigint, OUT lag_ms bigint, OUT row_status text,
@@ -50,7 +47,7 @@ DECLARE
     known boolean;
     lim text := p_limit_ms::text;
 BEGIN
-    -- The lease: a worker that stops, hangs or vanishes loses the transaction, and with it every lock.
+    -- A worker that hangs or disappears loses its transaction and its locks.
     PERFORM set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
         set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
         set_config('tcp_keepalives_count', '3', true);
@@ -70,7 +67,7 @@ BEGIN
     IF NOT known THEN
         PERFORM FROM ${schema}.delivery t WHERE t.subscription = p_subscription AND t.event_id = p_id;
         IF FOUND THEN
-            RETURN; -- Somebody has it who does not know the lock, an operator with psql perhaps.
+            RETURN; -- Locked without the advisory lock, for example from psql.
         END IF;
     ELSIF d.ordering_key IS DISTINCT FROM p_key AND d.ordering_key IS NOT NULL
             AND NOT pg_try_advisory_xact_lock(${schema}.lock_key(p_subscription, p_source, d.ordering_key)) THEN
@@ -82,7 +79,7 @@ BEGIN
     row_turn := coalesce(d.turn, 0);
     row_attempts := coalesce(d.attempts, 0);
     row_place := d.place;
-    -- Dead, and its letter is on its way: an event that comes from a second topic after that has nothing to add.
+    -- Once the dead letter is written, a copy of the event from a second topic is ignored.
     IF row_status IN ('COMPLETED', 'CANCELLED') OR (row_status = 'DEAD' AND d.announced_at IS NOT NULL AND p_turn = 0) THEN
         verdict := 'SETTLED';
         RETURN;
@@ -101,7 +98,7 @@ BEGIN
         verdict := 'DEAD';
         RETURN;
     ELSIF row_status = 'DEAD' THEN
-        UPDATE ${schema}.delivery t SET status = 'PENDING', attempts = 0, announced_at = NULL
+        UPDATE ${schema}.delivery t SET status = 'PENDING', attempts = 0, announced_at = NULL, halts = false
             WHERE t.subscription = p_subscription AND t.event_id = p_id;
         row_status := 'PENDING';
         row_attempts := 0;
@@ -116,11 +113,15 @@ BEGIN
     END IF;
     lag_ms := greatest(0, EXTRACT(epoch FROM clock_timestamp()
         - coalesce(d.not_before, to_timestamp(p_since_ms / 1000.0), clock_timestamp())) * 1000)::bigint;
+    IF verdict = 'RUN' THEN
+        -- Read by is_delivered_here, for handlers that use the inbox themselves.
+        PERFORM set_config('tailrace.running_delivery', p_subscription || ' ' || p_id, true);
+    END IF;
 END
 $sql$;
 
--- Makes the row of an event that has none, to be stamped in the same transaction. Index: primary key.
-CREATE FUNCTION ${schema}.open_delivery(
+-- Creates the event's row if it is missing. The caller stamps it in the same transaction.
+CREATE OR REPLACE FUNCTION ${schema}.open_delivery(
         p_subscription text, p_id uuid, p_turn integer, p_name text, p_source text, p_key text, p_raw_partition integer,
         p_raw_offset bigint)
     RETURNS void
@@ -130,9 +131,9 @@ CREATE FUNCTION ${schema}.open_delivery(
         ON CONFLICT (subscription, event_id) DO NOTHING;
 $sql$;
 
--- Done, if the claim is still the caller's: the same transaction, the same turn. False otherwise, and then nothing may commit.
--- A row that is COMPLETED here was completed by this very transaction: the handler has used the inbox itself.
-CREATE FUNCTION ${schema}.complete_claimed_delivery(
+-- Completes a claimed event. Returns false if the claim is lost; the caller must then roll back. The row is already COMPLETED if the
+-- handler used the inbox itself.
+CREATE OR REPLACE FUNCTION ${schema}.complete_claimed_delivery(
         p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_name text, p_source text, p_key text,
         p_raw_partition integer, p_raw_offset bigint)
     RETURNS boolean
@@ -154,9 +155,8 @@ BEGIN
 END
 $sql$;
 
--- The row waits: until p_until_ms (milliseconds since 1970) or for p_wait_ms from now, by the clock of the database. p_used is the
--- number of attempts it used, 0 or 1. No row when the claim is no longer the caller's.
-CREATE FUNCTION ${schema}.stamp_delivery_waiting(
+-- Schedules a retry, like stamp_waiting.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_waiting(
         p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_wait_ms bigint,
         p_until_ms bigint, p_error text)
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
@@ -176,9 +176,10 @@ CREATE FUNCTION ${schema}.stamp_delivery_waiting(
             ${schema}.delivery_millis(d.first_failed_at), ${schema}.delivery_millis(d.failed_at);
 $sql$;
 
--- The row is dead. No row when the claim is no longer the caller's.
-CREATE FUNCTION ${schema}.stamp_delivery_dead(
-        p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text)
+-- Marks an event as dead, like stamp_dead.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
+        p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text,
+        p_error text, p_halts boolean)
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
@@ -193,37 +194,50 @@ CREATE FUNCTION ${schema}.stamp_delivery_dead(
             last_error = coalesce(p_error, d.last_error),
             first_failed_at = coalesce(d.first_failed_at, clock_timestamp()),
             failed_at = clock_timestamp(),
-            announced_at = NULL
+            announced_at = NULL,
+            halts = p_halts AND d.ordering_key IS NOT NULL
         WHERE d.subscription = p_subscription AND d.event_id = p_id AND d.turn <= p_turn AND d.status = 'PENDING'
             AND pg_current_xact_id_if_assigned()::text::bigint = p_claim_xid
         RETURNING d.turn, d.attempts, d.place, 0::bigint, NULL::bigint, ${schema}.delivery_millis(d.first_failed_at),
             ${schema}.delivery_millis(d.failed_at);
 $sql$;
 
--- Events queued behind one that waits at p_after: they wait too, and use nothing. Only what stands behind, is pending at its record's
--- turn and due, or has no row yet; returns what it stamped, the rest is claimed one by one.
--- Locks: the key's advisory lock is the caller's already, so no other worker is at any of them; the rows in id order, SKIP LOCKED. An
--- application that handles one of them through the inbox just now is waited for, or has its work undone by the primary key.
-CREATE FUNCTION ${schema}.stamp_deliveries_behind(
+-- The same, without stopping the key.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
+        p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text)
+    RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
+        failed_ms bigint)
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT * FROM ${schema}.stamp_delivery_dead(p_subscription, p_id, p_turn, p_claim_xid, p_place, p_used, p_reason, p_error, false);
+$sql$;
+
+-- Queues events behind the one at p_after, like stamp_behind, and creates missing rows. If an application handles one of them
+-- through the inbox at the same time, the primary key decides.
+-- Locks: the caller holds the key's lock; a row's own key if it differs; the rows in id order.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_deliveries_behind(
         p_subscription text, p_source text, p_key text, p_after bigint, p_ids uuid[], p_turns integer[], p_places bigint[],
         p_names text[], p_raw_partitions integer[], p_raw_offsets bigint[])
     RETURNS TABLE (id uuid, turn integer, attempts integer, place bigint, first_failed_ms bigint, failed_ms bigint)
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 #variable_conflict use_column
+DECLARE
+    q record;
 BEGIN
-    RETURN QUERY
-        WITH locked AS (
-            SELECT d.event_id, q.turn AS record_turn, coalesce(d.place, q.place) AS place
-                FROM unnest(p_ids, p_turns, p_places) AS q (id, turn, place)
-                JOIN ${schema}.delivery d ON d.subscription = p_subscription AND d.event_id = q.id
-                WHERE d.status = 'PENDING' AND d.turn = q.turn AND d.ordering_key = p_key AND coalesce(d.place, q.place) > p_after
-                    AND (d.not_before IS NULL OR d.not_before <= clock_timestamp())
-                ORDER BY d.event_id
-                FOR UPDATE OF d SKIP LOCKED)
-        UPDATE ${schema}.delivery d SET turn = locked.record_turn + 1, place = locked.place, not_before = NULL
-            FROM locked WHERE d.subscription = p_subscription AND d.event_id = locked.event_id
-            RETURNING d.event_id, d.turn, d.attempts, d.place, ${schema}.delivery_millis(d.first_failed_at),
-                ${schema}.delivery_millis(d.failed_at);
+    FOR q IN SELECT u.id, u.turn, u.place FROM unnest(p_ids, p_turns, p_places) AS u (id, turn, place) ORDER BY u.id LOOP
+        PERFORM FROM ${schema}.delivery d
+            WHERE d.subscription = p_subscription AND d.event_id = q.id AND d.status = 'PENDING' AND d.turn <= q.turn
+                AND coalesce(d.place, q.place) > p_after
+                AND (d.not_before IS NULL OR d.not_before <= clock_timestamp())
+                AND (coalesce(d.ordering_key, p_key) = p_key
+                    OR pg_try_advisory_xact_lock(${schema}.lock_key(p_subscription, p_source, d.ordering_key)))
+            FOR UPDATE SKIP LOCKED;
+        IF FOUND THEN
+            RETURN QUERY UPDATE ${schema}.delivery d SET turn = q.turn + 1, place = coalesce(d.place, q.place), not_before = NULL
+                WHERE d.subscription = p_subscription AND d.event_id = q.id
+                RETURNING d.event_id, d.turn, d.attempts, d.place, ${schema}.delivery_millis(d.first_failed_at),
+                    ${schema}.delivery_millis(d.failed_at);
+        END IF;
+    END LOOP;
     RETURN QUERY
         INSERT INTO ${schema}.delivery AS d (subscription, event_id, turn, place, event_name, source, ordering_key, raw_partition,
                 raw_offset)
@@ -237,20 +251,14 @@ BEGIN
 END
 $sql$;
 
--- The dead letters of these rows are on their way for good.
-CREATE FUNCTION ${schema}.announced_deliveries(p_subscription text, p_ids uuid[], p_turns integer[]) RETURNS void
-    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    UPDATE ${schema}.delivery d SET announced_at = clock_timestamp()
-        FROM unnest(p_ids, p_turns) AS q (id, turn)
-        WHERE d.subscription = p_subscription AND d.event_id = q.id AND d.turn = q.turn AND d.status = 'DEAD' AND d.announced_at IS NULL;
+-- Records that the dead letters of these events are in Kafka.
+CREATE OR REPLACE FUNCTION ${schema}.announced_deliveries(p_subscription text, p_ids uuid[], p_turns integer[]) RETURNS void
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    FOR i IN 1 .. cardinality(p_ids) LOOP
+        UPDATE ${schema}.delivery d SET announced_at = clock_timestamp()
+            WHERE d.subscription = p_subscription AND d.event_id = p_ids[i] AND d.turn = p_turns[i] AND d.status = 'DEAD'
+                AND d.announced_at IS NULL;
+    END LOOP;
+END
 $sql$;
-
-REVOKE ALL ON FUNCTION
-    ${schema}.claim_delivery(text, uuid, text, text, bigint, integer, boolean, boolean, bigint, integer),
-    ${schema}.open_delivery(text, uuid, integer, text, text, text, integer, bigint),
-    ${schema}.complete_claimed_delivery(text, uuid, integer, bigint, text, text, text, integer, bigint),
-    ${schema}.stamp_delivery_waiting(text, uuid, integer, bigint, bigint, integer, bigint, bigint, text),
-    ${schema}.stamp_delivery_dead(text, uuid, integer, bigint, bigint, integer, text, text),
-    ${schema}.stamp_deliveries_behind(text, text, text, bigint, uuid[], integer[], bigint[], text[], integer[], bigint[]),
-    ${schema}.announced_deliveries(text, uuid[], integer[])
-    FROM PUBLIC;

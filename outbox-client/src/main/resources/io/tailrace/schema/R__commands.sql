@@ -1,0 +1,277 @@
+-- How applications and operators schedule and change commands. R__command_claims.sql explains the terms.
+
+-- Tells the router about a change, with a transactional WAL message that is ordered with the inserts.
+CREATE OR REPLACE FUNCTION ${schema}.emit_control(act text, command ${command}) RETURNS void
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT pg_logical_emit_message(true, 'tailrace.control', json_build_object(
+        'schema', ${schema_text}::text, -- Every engine on this database receives the message.
+        'act', act,
+        'id', command.id,
+        'name', command.command_name,
+        'key', command.ordering_key,
+        'turn', command.turn,
+        'place', command.place,
+        'runAt', ${schema}.millis(coalesce(command.not_before, command.run_at)))::text);
+$sql$;
+
+-- Whether this transaction runs the command. Any role can write the setting, so it counts only for roles that may update the table.
+-- Checks the session's role, because current_user is the owner inside a SECURITY DEFINER function.
+CREATE OR REPLACE FUNCTION ${schema}.is_run_here(p_id uuid) RETURNS boolean
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT coalesce(current_setting('tailrace.running_command', true) = p_id::text, false)
+        AND has_table_privilege(coalesce(nullif(current_setting('role'), 'none'), session_user)::name, ${command_text}, 'UPDATE');
+$sql$;
+
+-- Locks a command for a change. Returns OK with the row, NOT_FOUND or RUNNING.
+-- Locks: the row, and if it is pending with a dedup_key, advisory (commands, id).
+CREATE OR REPLACE FUNCTION ${schema}.take_command(id uuid, OUT outcome text, OUT command ${command})
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+BEGIN
+    SELECT c.* INTO command FROM ${command} c WHERE c.id = take_command.id FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+        PERFORM FROM ${command} c WHERE c.id = take_command.id;
+        outcome := CASE WHEN FOUND THEN 'RUNNING' ELSE 'NOT_FOUND' END;
+    ELSIF command.status = 'PENDING' AND (command.claimed_until > clock_timestamp()
+            -- schedule_command told an open transaction that the command will run.
+            OR command.dedup_key IS NOT NULL AND NOT pg_try_advisory_xact_lock(${schema}.lock_key('commands', take_command.id)))
+            -- A handler cannot change the command that it is running.
+            OR ${schema}.is_run_here(take_command.id) THEN
+        outcome := 'RUNNING';
+    ELSE
+        outcome := 'OK';
+    END IF;
+END
+$sql$;
+
+-- Cancels a pending command that is not running.
+CREATE OR REPLACE FUNCTION ${schema}.cancel_command(id uuid) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    taken record;
+    command ${command}%ROWTYPE;
+BEGIN
+    SELECT * INTO taken FROM ${schema}.take_command(cancel_command.id);
+    command := taken.command;
+    IF taken.outcome <> 'OK' THEN
+        RETURN taken.outcome;
+    ELSIF command.status <> 'PENDING' THEN
+        RETURN 'NOT_PENDING';
+    END IF;
+    UPDATE ${command} c SET status = 'CANCELLED', completed_at = clock_timestamp(), not_before = NULL, hold = NULL
+        WHERE c.id = cancel_command.id RETURNING c.* INTO command;
+    PERFORM ${schema}.emit_control('cancel', command);
+    RETURN 'OK';
+END
+$sql$;
+
+-- Changes run_at of a pending command. A command that is due keeps its place. A postponed one loses it, so its key continues. An
+-- expired lease ends and uses an attempt.
+CREATE OR REPLACE FUNCTION ${schema}.move_command(act text, id uuid, run_at timestamptz) RETURNS text
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    taken record;
+    command ${command}%ROWTYPE;
+    leaves boolean;
+BEGIN
+    SELECT * INTO taken FROM ${schema}.take_command(move_command.id);
+    command := taken.command;
+    IF taken.outcome <> 'OK' THEN
+        RETURN taken.outcome;
+    ELSIF command.status <> 'PENDING' THEN
+        RETURN 'NOT_PENDING';
+    END IF;
+    leaves := command.place IS NOT NULL AND move_command.run_at > clock_timestamp();
+    IF leaves THEN
+        -- The first of two messages, each with its own revision. It makes the router dispatch the row at its old place. The executor
+        -- then finds no place and tells the router to remove the row from the queue.
+        command.turn := command.turn + 1;
+        command.not_before := clock_timestamp();
+        PERFORM ${schema}.emit_control(move_command.act, command);
+    END IF;
+    UPDATE ${command} c SET
+            run_at = move_command.run_at,
+            turn = CASE WHEN c.place IS NULL THEN c.turn WHEN leaves THEN c.turn + 2 ELSE c.turn + 1 END,
+            place = CASE WHEN leaves THEN NULL ELSE c.place END,
+            not_before = CASE WHEN c.place IS NULL THEN c.not_before WHEN NOT leaves THEN move_command.run_at END,
+            hold = NULL,
+            attempts = CASE WHEN c.claim_token IS NULL THEN c.attempts ELSE c.attempts + 1 END,
+            first_failed_at = CASE WHEN c.claim_token IS NULL THEN c.first_failed_at ELSE coalesce(c.first_failed_at, clock_timestamp()) END,
+            failed_at = CASE WHEN c.claim_token IS NULL THEN c.failed_at ELSE clock_timestamp() END,
+            last_error = CASE WHEN c.claim_token IS NULL THEN c.last_error ELSE
+                'ClaimExpired: the worker did not renew its lease; the effect may or may not have happened' END,
+            claim_token = NULL,
+            claimed_until = NULL
+        WHERE c.id = move_command.id RETURNING c.* INTO command;
+    PERFORM ${schema}.emit_control(move_command.act, command);
+    RETURN 'OK';
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.reschedule_command(id uuid, run_at timestamptz) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF run_at IS NULL THEN
+        RAISE null_value_not_allowed USING MESSAGE = 'reschedule_command: run_at is null; give a time, or call cancel_command';
+    END IF;
+    RETURN ${schema}.move_command('reschedule', id, run_at);
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.run_command_now(id uuid) RETURNS text
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.move_command('run-now', run_command_now.id, clock_timestamp());
+$sql$;
+
+-- Cancels a command and inserts a copy. A null payload or run_at keeps the old value. new_id is null unless the outcome is OK.
+CREATE OR REPLACE FUNCTION ${schema}.replace_command(
+        id uuid, payload json DEFAULT NULL, run_at timestamptz DEFAULT NULL, OUT outcome text, OUT new_id uuid)
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+BEGIN
+    -- The row stays locked, so the copy below is of the cancelled version.
+    outcome := ${schema}.cancel_command(replace_command.id);
+    IF outcome = 'OK' THEN
+        INSERT INTO ${command} (command_name, ordering_key, payload, payload_binary, content_type, headers, run_at, dedup_key,
+                max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
+            SELECT c.command_name, c.ordering_key, coalesce(replace_command.payload, c.payload),
+                CASE WHEN replace_command.payload IS NULL THEN c.payload_binary END, c.content_type, c.headers,
+                coalesce(replace_command.run_at, c.run_at), c.dedup_key,
+                c.max_attempts, c.tenant_id, c.user_id, c.user_roles, c.correlation_id, c.causation_id, c.traceparent
+            FROM ${command} c WHERE c.id = replace_command.id
+            RETURNING id INTO new_id;
+    END IF;
+END
+$sql$;
+
+-- Replays a dead command: makes it pending at its old place and resets its attempts. Keeps last_error and reason. Returns DUPLICATE
+-- if another pending command has its dedup_key.
+CREATE OR REPLACE FUNCTION ${schema}.requeue_command(id uuid) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    taken record;
+    command ${command}%ROWTYPE;
+BEGIN
+    SELECT * INTO taken FROM ${schema}.take_command(requeue_command.id);
+    command := taken.command;
+    IF taken.outcome <> 'OK' THEN
+        RETURN taken.outcome;
+    ELSIF command.status <> 'DEAD' THEN
+        RETURN 'NOT_DEAD';
+    END IF;
+    UPDATE ${command} c SET status = 'PENDING', turn = c.turn + 1, attempts = 0, not_before = clock_timestamp(), hold = NULL,
+            claim_token = NULL, claimed_until = NULL, announced_at = NULL, completed_at = NULL, halts = false
+        WHERE c.id = requeue_command.id RETURNING c.* INTO command;
+    PERFORM ${schema}.emit_control('requeue', command);
+    RETURN 'OK';
+EXCEPTION
+    WHEN unique_violation THEN
+        RETURN 'DUPLICATE';
+END
+$sql$;
+
+-- Lets a stopped key continue without its dead command, which can still be requeued later. The higher revision keeps late messages
+-- from stopping the key again. Also notifies the router if the row does not stop its key. Returns NOT_HALTED if the command has no
+-- key, and NOT_HEAD if an earlier command blocks the key.
+CREATE OR REPLACE FUNCTION ${schema}.skip_command(id uuid) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    taken record;
+    command ${command}%ROWTYPE;
+BEGIN
+    SELECT * INTO taken FROM ${schema}.take_command(skip_command.id);
+    command := taken.command;
+    IF taken.outcome <> 'OK' THEN
+        RETURN taken.outcome;
+    ELSIF command.status <> 'DEAD' THEN
+        RETURN 'NOT_DEAD';
+    ELSIF command.ordering_key IS NULL THEN
+        RETURN 'NOT_HALTED';
+    ELSIF ${schema}.waiting_before(command.ordering_key, command.place, command.id) IS NOT NULL THEN
+        RETURN 'NOT_HEAD';
+    END IF;
+    UPDATE ${command} c SET turn = c.turn + 1, halts = false WHERE c.id = skip_command.id RETURNING c.* INTO command;
+    PERFORM ${schema}.emit_control('skip', command);
+    RETURN 'OK';
+END
+$sql$;
+
+-- Inserts a command (SCHEDULED). If another is pending under the dedup_key, the outcome is:
+--   REJECTED, IGNORED  with the pending id; that command does not start before the caller's transaction ends
+--   REPLACED           the pending command was cancelled
+--   RUNNING            with the pending id; it still ran after half a second and may not see the caller's changes
+-- When a handler schedules its own successor, the running command is completed first.
+-- Locks: advisory (commands, pending id), shared; for 'replace' those of take_command.
+CREATE OR REPLACE FUNCTION ${schema}.schedule_command(
+        command_name text, dedup_key text, on_duplicate text DEFAULT 'reject', run_at timestamptz DEFAULT NULL,
+        ordering_key text DEFAULT NULL, payload json DEFAULT NULL, payload_binary bytea DEFAULT NULL,
+        content_type text DEFAULT NULL, headers json DEFAULT NULL, max_attempts integer DEFAULT NULL,
+        tenant_id text DEFAULT NULL, user_id text DEFAULT NULL, user_roles text DEFAULT NULL,
+        correlation_id text DEFAULT NULL, causation_id text DEFAULT NULL, traceparent text DEFAULT NULL,
+        id uuid DEFAULT NULL, OUT outcome text, OUT scheduled uuid)
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    wanted uuid := coalesce(schedule_command.id, ${schema}.new_id());
+    patience timestamptz := clock_timestamp() + interval '500 milliseconds';
+    pending uuid;
+    replaced boolean := false;
+BEGIN
+    -- With both NULL it is a plain INSERT, so one statement can schedule commands with and without a dedup_key in order.
+    IF schedule_command.dedup_key IS NULL AND on_duplicate IS NOT NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace') THEN
+        RAISE invalid_parameter_value USING MESSAGE =
+            'schedule_command: dedup_key is required, and on_duplicate must be reject, ignore or replace';
+    END IF;
+    LOOP
+        -- Waits for a concurrent insert of the same dedup_key, which wins if it commits.
+        INSERT INTO ${command} (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at,
+                dedup_key, max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
+            VALUES (wanted, schedule_command.command_name, schedule_command.ordering_key, schedule_command.payload,
+                schedule_command.payload_binary, schedule_command.content_type, schedule_command.headers,
+                coalesce(schedule_command.run_at, now()), schedule_command.dedup_key, schedule_command.max_attempts,
+                schedule_command.tenant_id, schedule_command.user_id, schedule_command.user_roles,
+                schedule_command.correlation_id, schedule_command.causation_id, schedule_command.traceparent)
+            ON CONFLICT (md5(dedup_key)) WHERE status = 'PENDING' AND dedup_key IS NOT NULL DO NOTHING;
+        IF FOUND THEN
+            outcome := CASE WHEN replaced THEN 'REPLACED' ELSE 'SCHEDULED' END;
+            scheduled := wanted;
+            RETURN;
+        END IF;
+        SELECT c.id INTO pending FROM ${command} c
+            WHERE md5(c.dedup_key) = md5(schedule_command.dedup_key) AND c.status = 'PENDING' AND c.dedup_key IS NOT NULL;
+        IF NOT FOUND THEN
+            CONTINUE; -- The conflicting command has just finished.
+        ELSIF ${schema}.is_run_here(pending) THEN
+            -- This transaction holds the row's lock.
+            UPDATE ${command} c SET status = 'COMPLETED', completed_at = clock_timestamp() WHERE c.id = pending;
+            CONTINUE;
+        ELSIF on_duplicate = 'replace' THEN
+            outcome := ${schema}.cancel_command(pending);
+            replaced := replaced OR outcome = 'OK'; -- Any other outcome is retried by the loop.
+        ELSE
+            outcome := 'RUNNING';
+            IF pg_try_advisory_xact_lock_shared(${schema}.lock_key('commands', pending)) THEN
+                -- No run can start now. Read the row again to see whether one started before the lock.
+                PERFORM FROM ${command} c WHERE c.id = pending AND c.status = 'PENDING' AND c.claim_token IS NULL;
+                IF FOUND THEN
+                    outcome := CASE on_duplicate WHEN 'reject' THEN 'REJECTED' ELSE 'IGNORED' END;
+                    scheduled := pending;
+                    RETURN;
+                END IF;
+            END IF;
+        END IF;
+        IF outcome = 'RUNNING' THEN
+            IF clock_timestamp() > patience THEN
+                scheduled := pending;
+                RETURN;
+            END IF;
+            -- Most runs are short. Poll instead of waiting for the lock, because the handler may need one of the caller's locks.
+            PERFORM pg_sleep(0.01);
+        END IF;
+    END LOOP;
+END
+$sql$;

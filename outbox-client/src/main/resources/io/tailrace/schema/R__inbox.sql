@@ -1,0 +1,66 @@
+-- The inbox for applications that consume events themselves. Needs only the delivery table.
+
+-- The advisory lock of an ordering key. All claims derive their lock numbers here, so they exclude each other.
+CREATE OR REPLACE FUNCTION ${schema}.lock_key(subscription text, source text, ordering_key text) RETURNS bigint
+    LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+    RETURN pg_catalog.hashtextextended(ordering_key COLLATE "C",
+           pg_catalog.hashtextextended(source COLLATE "C",
+           pg_catalog.hashtextextended(subscription COLLATE "C", 0)));
+
+-- The advisory lock of one row, which may not exist yet.
+CREATE OR REPLACE FUNCTION ${schema}.lock_key(subscription text, event_id uuid) RETURNS bigint
+    LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+    RETURN pg_catalog.uuid_hash_extended(event_id, pg_catalog.hashtextextended(subscription COLLATE "C", 1));
+
+-- Whether this transaction has claimed the event. Any role can write the setting, so it counts only for roles that may update the
+-- table. Checks the session's role, because current_user is the owner inside a SECURITY DEFINER function.
+CREATE OR REPLACE FUNCTION ${schema}.is_delivered_here(p_subscription text, p_id uuid) RETURNS boolean
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT coalesce(current_setting('tailrace.running_delivery', true) = p_subscription || ' ' || p_id, false)
+        AND has_table_privilege(coalesce(nullif(current_setting('role'), 'none'), session_user)::name, ${delivery_text}, 'UPDATE');
+$sql$;
+
+-- Locks an event until the transaction ends, and returns:
+--   RUN      not handled yet, or claimed by the executor in this transaction
+--   DONE     already handled
+--   RUNNING  another transaction is handling it
+--   WAITING  it failed in an executor, and waits for a retry or is dead
+-- Locks: advisory (subscription, id).
+CREATE OR REPLACE FUNCTION ${schema}.begin_delivery(subscription text, event_id uuid) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+DECLARE
+    found_status text;
+BEGIN
+    IF NOT pg_try_advisory_xact_lock(${schema}.lock_key(begin_delivery.subscription, begin_delivery.event_id)) THEN
+        RETURN 'RUNNING';
+    END IF;
+    -- A separate statement takes its snapshot after the lock, so it sees the previous holder's commit.
+    SELECT d.status INTO found_status FROM ${schema}.delivery d
+        WHERE d.subscription = begin_delivery.subscription AND d.event_id = begin_delivery.event_id;
+    RETURN CASE
+        WHEN found_status IS NULL THEN 'RUN'
+        WHEN found_status IN ('COMPLETED', 'CANCELLED') THEN 'DONE'
+        WHEN found_status = 'PENDING' AND ${schema}.is_delivered_here(begin_delivery.subscription, begin_delivery.event_id) THEN 'RUN'
+        ELSE 'WAITING'
+    END;
+END
+$sql$;
+
+-- Marks an event as handled. If another transaction did so despite the lock (it took none, or the caller's snapshot is older), the
+-- primary key fails and the caller's work is rolled back.
+CREATE OR REPLACE FUNCTION ${schema}.complete_delivery(subscription text, event_id uuid) RETURNS void
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+#variable_conflict use_column
+BEGIN
+    IF ${schema}.is_delivered_here(complete_delivery.subscription, complete_delivery.event_id) THEN
+        UPDATE ${schema}.delivery d SET status = 'COMPLETED', completed_at = clock_timestamp(), not_before = NULL, hold = NULL
+            WHERE d.subscription = complete_delivery.subscription AND d.event_id = complete_delivery.event_id AND d.status = 'PENDING';
+        IF FOUND THEN
+            RETURN;
+        END IF;
+    END IF;
+    INSERT INTO ${schema}.delivery (subscription, event_id, status, completed_at)
+        VALUES (complete_delivery.subscription, complete_delivery.event_id, 'COMPLETED', clock_timestamp());
+END
+$sql$;

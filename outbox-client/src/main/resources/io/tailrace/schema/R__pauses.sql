@@ -1,0 +1,315 @@
+-- Paused command and event names. A name is paused while it has a row in the pause table; '*' pauses a whole subscription.
+-- A worker writes the name into a row's "hold" column. wake_held later wakes rows whose name is no longer in the table.
+-- So a stamp and a resume may commit in either order, and a crash between them strands no row.
+-- Commands use the subscription 'commands'.
+
+-- The paused names, and whether a circuit breaker's probe is due.
+CREATE OR REPLACE FUNCTION ${schema}.held_names(p_subscription text) RETURNS TABLE (name text, kind text, probe uuid, probe_due boolean)
+    LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT p.name, p.kind, p.probe, coalesce(p.probe_at <= clock_timestamp(), false) FROM ${schema}.pause p
+        WHERE p.subscription = p_subscription;
+$sql$;
+
+-- Pauses a name for an executor. Returns false if it is already paused; only 'broken' replaces 'missing'.
+-- Locks: the name's row, waiting if necessary.
+CREATE OR REPLACE FUNCTION ${schema}.hold_name(
+        p_subscription text, p_name text, p_kind text, p_by text, p_note text, p_probe_ms bigint) RETURNS boolean
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    INSERT INTO ${schema}.pause AS p (subscription, name, kind, "by", note, probe_at)
+        VALUES (p_subscription, p_name, p_kind, p_by, p_note, clock_timestamp() + p_probe_ms * interval '1 millisecond')
+        ON CONFLICT (subscription, name) DO UPDATE
+            SET kind = excluded.kind, since = excluded.since, "by" = excluded."by", note = excluded.note, probe_at = excluded.probe_at
+            WHERE p.kind = 'missing' AND excluded.kind = 'broken';
+    RETURN FOUND;
+END
+$sql$;
+
+-- Resumes a name. Returns false unless it was paused with this kind.
+CREATE OR REPLACE FUNCTION ${schema}.release_name(p_subscription text, p_name text, p_kind text) RETURNS boolean
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    DELETE FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = p_kind;
+    RETURN FOUND;
+END
+$sql$;
+
+-- Pauses a name for an operator, replacing any other kind of pause.
+CREATE OR REPLACE FUNCTION ${schema}.pause_name(p_subscription text, p_name text, p_by text, p_note text) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    INSERT INTO ${schema}.pause AS p (subscription, name, kind, "by", note)
+        VALUES (p_subscription, p_name, 'paused', p_by, p_note)
+        ON CONFLICT (subscription, name) DO UPDATE
+            SET kind = excluded.kind, since = excluded.since, "by" = excluded."by", note = excluded.note, probe = NULL, probe_at = NULL
+            WHERE p.kind <> 'paused';
+    RETURN CASE WHEN FOUND THEN 'OK' ELSE 'ALREADY_PAUSED' END;
+END
+$sql$;
+
+-- Resumes a name for an operator, whatever paused it.
+CREATE OR REPLACE FUNCTION ${schema}.resume_name(p_subscription text, p_name text) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    DELETE FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name = p_name;
+    RETURN CASE WHEN FOUND THEN 'OK' ELSE 'NOT_HELD' END;
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.pause_commands(name text, "by" text DEFAULT NULL, note text DEFAULT NULL) RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF name IS NULL OR length(name) NOT BETWEEN 1 AND 200 THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'pause_commands: name must have 1 to 200 characters';
+    END IF;
+    RETURN ${schema}.pause_name('commands', name, "by", note);
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.resume_commands(name text) RETURNS text
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.resume_name('commands', resume_commands.name);
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.pause_events(subscription text, name text DEFAULT '*', "by" text DEFAULT NULL, note text DEFAULT NULL)
+    RETURNS text
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF subscription IS NULL OR subscription = 'commands' OR length(subscription) NOT BETWEEN 1 AND 64 THEN
+        RAISE invalid_parameter_value USING MESSAGE =
+            'pause_events: subscription must have 1 to 64 characters; for commands call pause_commands';
+    END IF;
+    IF name IS NULL OR length(name) NOT BETWEEN 1 AND 200 THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'pause_events: name must be * or have 1 to 200 characters';
+    END IF;
+    RETURN ${schema}.pause_name(subscription, name, "by", note);
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.resume_events(subscription text, name text DEFAULT '*') RETURNS text
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.resume_name(resume_events.subscription, resume_events.name);
+$sql$;
+
+-- Makes a command wait until its name is resumed, without using an attempt.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_held(
+        p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_name text, p_error text)
+    RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
+        failed_ms bigint)
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    UPDATE ${command} c SET
+            turn = greatest(c.turn, p_turn) + 1,
+            place = coalesce(c.place, p_place),
+            not_before = 'infinity',
+            hold = p_name,
+            last_error = coalesce(p_error, c.last_error)
+        WHERE c.id = p_id AND c.turn <= p_turn AND c.status = 'PENDING'
+            AND pg_current_xact_id_if_assigned()::text::bigint = p_claim_xid
+        RETURNING c.turn, c.attempts, c.place, ${schema}.millis_until(c.not_before), ${schema}.millis(c.not_before),
+            ${schema}.millis(c.first_failed_at), ${schema}.millis(c.failed_at);
+$sql$;
+
+-- The same for an event. The inbox needs finite times, so not_before is the time of the stamp plus 100 years.
+CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_held(
+        p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_name text, p_error text)
+    RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
+        failed_ms bigint)
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    UPDATE ${schema}.delivery d SET
+            turn = greatest(d.turn, p_turn) + 1,
+            place = coalesce(d.place, p_place),
+            not_before = clock_timestamp() + interval '100 years',
+            hold = p_name,
+            last_error = coalesce(p_error, d.last_error)
+        WHERE d.subscription = p_subscription AND d.event_id = p_id AND d.turn <= p_turn AND d.status = 'PENDING'
+            AND pg_current_xact_id_if_assigned()::text::bigint = p_claim_xid
+        RETURNING d.turn, d.attempts, d.place, ${schema}.delivery_wait(d.not_before), ${schema}.delivery_millis(d.not_before),
+            ${schema}.delivery_millis(d.first_failed_at), ${schema}.delivery_millis(d.failed_at);
+$sql$;
+
+-- Makes a command due and tells the router. The caller has locked the row.
+CREATE OR REPLACE FUNCTION ${schema}.wake_command(p_id uuid) RETURNS void
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    command ${command}%ROWTYPE;
+BEGIN
+    UPDATE ${command} c SET turn = c.turn + 1, not_before = clock_timestamp(), hold = NULL
+        WHERE c.id = p_id RETURNING c.* INTO command;
+    PERFORM ${schema}.emit_control('run-now', command);
+END
+$sql$;
+
+-- The same for an event.
+CREATE OR REPLACE FUNCTION ${schema}.wake_delivery(p_subscription text, p_id uuid) RETURNS void
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    d ${schema}.delivery%ROWTYPE;
+BEGIN
+    UPDATE ${schema}.delivery t SET turn = t.turn + 1, not_before = clock_timestamp(), hold = NULL
+        WHERE t.subscription = p_subscription AND t.event_id = p_id RETURNING t.* INTO d;
+    PERFORM pg_logical_emit_message(true, 'tailrace.control', json_build_object(
+        'schema', ${schema_text}::text,
+        'act', 'run-event-now',
+        'subscription', d.subscription,
+        'id', d.event_id,
+        'name', d.event_name,
+        'key', d.ordering_key,
+        'turn', d.turn,
+        'place', d.place,
+        'runAt', ${schema}.delivery_millis(d.not_before))::text);
+END
+$sql$;
+
+-- Wakes up to p_limit commands of resumed names, in order, and returns their number. Deletes unused 'missing' pauses.
+-- Locks: advisory, one caller at a time; the rows. Locked rows are left to the next call. Index: (hold, place).
+CREATE OR REPLACE FUNCTION ${schema}.wake_held(p_limit integer) RETURNS integer
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    held text;
+    row_id uuid;
+    woken integer := 0;
+BEGIN
+    IF NOT pg_try_advisory_xact_lock(${schema}.lock_key('tailrace', 'wake-held', ${schema_text}::text)) THEN
+        RETURN 0;
+    END IF;
+    SELECT min(c.hold) INTO held FROM ${command} c WHERE c.hold IS NOT NULL;
+    WHILE held IS NOT NULL AND woken < p_limit LOOP
+        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = 'commands' AND p.name = held) THEN
+            FOR row_id IN SELECT c.id FROM ${command} c WHERE c.hold = held AND c.status = 'PENDING'
+                    ORDER BY c.place LIMIT p_limit - woken FOR UPDATE SKIP LOCKED LOOP
+                PERFORM ${schema}.wake_command(row_id);
+                woken := woken + 1;
+            END LOOP;
+        END IF;
+        SELECT min(c.hold) INTO held FROM ${command} c WHERE c.hold > held;
+    END LOOP;
+    DELETE FROM ${schema}.pause p
+        WHERE p.subscription = 'commands' AND p.kind = 'missing' AND p.since < clock_timestamp() - interval '1 minute'
+            AND NOT EXISTS (SELECT FROM ${command} c WHERE c.hold = p.name);
+    RETURN woken;
+END
+$sql$;
+
+-- The same for events. Skips those stamped in the last two seconds: if the executor's reply reached the router after the wake-up,
+-- the event would keep waiting.
+-- Index: (subscription, hold, place).
+CREATE OR REPLACE FUNCTION ${schema}.wake_held_events(p_subscription text, p_limit integer) RETURNS integer
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    held text;
+    row_id uuid;
+    woken integer := 0;
+BEGIN
+    IF NOT pg_try_advisory_xact_lock(${schema}.lock_key('tailrace', 'wake-held-' || p_subscription, ${schema_text}::text)) THEN
+        RETURN 0;
+    END IF;
+    SELECT min(d.hold) INTO held FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold IS NOT NULL;
+    WHILE held IS NOT NULL AND woken < p_limit LOOP
+        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name IN (held, '*')) THEN
+            FOR row_id IN SELECT d.event_id FROM ${schema}.delivery d
+                    WHERE d.subscription = p_subscription AND d.hold = held AND d.status = 'PENDING'
+                        AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'
+                    ORDER BY d.place LIMIT p_limit - woken FOR UPDATE SKIP LOCKED LOOP
+                PERFORM ${schema}.wake_delivery(p_subscription, row_id);
+                woken := woken + 1;
+            END LOOP;
+        END IF;
+        SELECT min(d.hold) INTO held FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold > held;
+    END LOOP;
+    DELETE FROM ${schema}.pause p
+        WHERE p.subscription = p_subscription AND p.kind = 'missing' AND p.since < clock_timestamp() - interval '1 minute'
+            AND NOT EXISTS (SELECT FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold = p.name);
+    RETURN woken;
+END
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.wake_held(p_subscription text, p_limit integer) RETURNS integer
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT CASE WHEN p_subscription = 'commands' THEN ${schema}.wake_held(p_limit)
+        ELSE ${schema}.wake_held_events(p_subscription, p_limit) END;
+$sql$;
+
+-- Wakes one unblocked row to probe an open circuit breaker. Returns its id, or null if no probe is due or no row waits. The next
+-- probe is due after p_lease_ms. Probes rotate through the rows, so one that always fails cannot keep the breaker open.
+-- Locks: the name's row and the probe's row.
+CREATE OR REPLACE FUNCTION ${schema}.probe_held(p_subscription text, p_name text, p_lease_ms bigint) RETURNS uuid
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    first_place CONSTANT bigint := -9223372036854775808;
+    first_id CONSTANT uuid := '00000000-0000-0000-0000-000000000000';
+    last_place bigint;
+    last_id uuid;
+    found_place bigint;
+    found_id uuid;
+BEGIN
+    SELECT coalesce(p.probed_place, first_place), coalesce(p.probed_id, first_id) INTO last_place, last_id FROM ${schema}.pause p
+        WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = 'broken' AND p.probe_at <= clock_timestamp()
+        FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+        RETURN NULL;
+    END IF;
+    LOOP
+        IF p_subscription = 'commands' THEN
+            SELECT c.place, c.id INTO found_place, found_id FROM ${command} c
+                WHERE c.hold = p_name AND c.status = 'PENDING' AND (c.place, c.id) > (last_place, last_id)
+                    AND (c.ordering_key IS NULL OR ${schema}.waiting_before(c.ordering_key, c.place, c.id) IS NULL)
+                ORDER BY c.place, c.id LIMIT 1 FOR UPDATE SKIP LOCKED;
+        ELSE
+            SELECT d.place, d.event_id INTO found_place, found_id FROM ${schema}.delivery d
+                WHERE d.subscription = p_subscription AND d.hold = p_name AND d.status = 'PENDING'
+                    AND (d.place, d.event_id) > (last_place, last_id)
+                    AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'
+                    AND (d.ordering_key IS NULL
+                        OR ${schema}.delivery_before(p_subscription, d.source, d.ordering_key, d.place, d.event_id) IS NULL)
+                ORDER BY d.place, d.event_id LIMIT 1 FOR UPDATE SKIP LOCKED;
+        END IF;
+        EXIT WHEN found_id IS NOT NULL OR last_place = first_place;
+        last_place := first_place;
+        last_id := first_id;
+    END LOOP;
+    IF found_id IS NULL THEN
+        RETURN NULL;
+    ELSIF p_subscription = 'commands' THEN
+        PERFORM ${schema}.wake_command(found_id);
+    ELSE
+        PERFORM ${schema}.wake_delivery(p_subscription, found_id);
+    END IF;
+    UPDATE ${schema}.pause p SET probe = found_id, probe_at = clock_timestamp() + p_lease_ms * interval '1 millisecond',
+            probed_place = found_place, probed_id = found_id
+        WHERE p.subscription = p_subscription AND p.name = p_name;
+    RETURN found_id;
+END
+$sql$;
+
+-- Schedules the next probe after a failed one.
+CREATE OR REPLACE FUNCTION ${schema}.put_off_probe(p_subscription text, p_name text, p_after_ms bigint) RETURNS void
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    UPDATE ${schema}.pause p SET probe = NULL, probe_at = clock_timestamp() + p_after_ms * interval '1 millisecond'
+        WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = 'broken';
+$sql$;
+
+-- Older executors call the remaining functions, which have no subscription parameter.
+CREATE OR REPLACE FUNCTION ${schema}.held_names() RETURNS TABLE (name text, kind text, probe uuid, probe_due boolean)
+    LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT h.name, h.kind, h.probe, h.probe_due FROM ${schema}.held_names('commands') h;
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.hold_name(p_name text, p_kind text, p_by text, p_note text, p_probe_ms bigint) RETURNS boolean
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.hold_name('commands', p_name, p_kind, p_by, p_note, p_probe_ms);
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.release_name(p_name text, p_kind text) RETURNS boolean
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.release_name('commands', p_name, p_kind);
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.probe_held(p_name text, p_lease_ms bigint) RETURNS uuid
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.probe_held('commands', p_name, p_lease_ms);
+$sql$;
+
+CREATE OR REPLACE FUNCTION ${schema}.put_off_probe(p_name text, p_after_ms bigint) RETURNS void
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.put_off_probe('commands', p_name, p_after_ms);
+$sql$;

@@ -1,0 +1,75 @@
+package io.tailrace.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class RepeatableFilesTest {
+
+    /** A digest of the repeatable files for each revision. Add a line for a change; never edit a released one. */
+    private static final List<String> REVISIONS = List.of("7e0c3bee3034");
+
+    @Test
+    void aChangeRaisesTheRevision() {
+        String checksums = files(Migration.Kind.REPEATABLE).stream()
+                .map(Migration::checksum)
+                .collect(Collectors.joining());
+        assertThat(REVISIONS)
+                .as("a repeatable file changed: add its digest here and raise Migration.REVISION")
+                .endsWith(Migration.sha256(checksums).substring(0, 12))
+                .hasSize(Migration.REVISION);
+    }
+
+    @Test
+    void versionedFilesDefineNoFunctionViewOrTrigger() {
+        assertThat(files(Migration.Kind.VERSIONED))
+                .allSatisfy(file ->
+                        assertThat(file.text()).doesNotContainPattern("(CREATE|REPLACE) (FUNCTION|VIEW|TRIGGER)"));
+    }
+
+    @Test
+    void changedFilesAreAppliedBesideWritersUnlessANewerBuildAppliedThem(Stack stack) throws Exception {
+        Database.migrate(stack);
+        stack.execute(
+                "ALTER FUNCTION tailrace.cancel_command COST 7; ALTER FUNCTION tailrace.emit COST 7",
+                "UPDATE tailrace.schema_version SET checksum = 'older' WHERE starts_with(description, 'R__')",
+                "INSERT INTO tailrace.schema_version VALUES (9999, 'R__emit', now(), 'newer')");
+        try (Connection writer = stack.connect();
+                Connection connection = stack.connect()) {
+            writer.setAutoCommit(false);
+            Jdbc.run(
+                    writer,
+                    "SET search_path = tailrace; LOCK outbox, dated_event, internal_command, delivery, pause IN ROW EXCLUSIVE MODE");
+            Migrator migrator =
+                    new Migrator(connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack), 1, line -> {});
+
+            assertThat(migrator.migrate(Grants.NONE).done())
+                    .hasSize(files(Migration.Kind.REPEATABLE).size() - 1);
+            assertThat(Database.rows(connection, "SELECT proname FROM pg_proc WHERE procost = 7"))
+                    .containsExactly("emit");
+        }
+        assertThat(Database.migrate(stack).changed()).isFalse();
+    }
+
+    @Test
+    void anApplicationsFunctionIsNotReplaced(Stack stack) throws Exception {
+        stack.execute(
+                "CREATE SCHEMA tailrace; CREATE FUNCTION tailrace.new_id() RETURNS uuid RETURN gen_random_uuid()");
+
+        assertThatThrownBy(() -> Database.migrate(stack)).hasMessageContaining("did not create: new_id()");
+        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack));
+        assertThatThrownBy(() -> Database.runScript(stack, script)).hasMessageContainingAll("new_id", "already exists");
+    }
+
+    private static List<Migration> files(Migration.Kind kind) {
+        return Migration.ALL.stream().filter(file -> file.kind() == kind).toList();
+    }
+}

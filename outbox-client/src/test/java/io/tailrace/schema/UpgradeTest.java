@@ -1,0 +1,117 @@
+package io.tailrace.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Upgrades schemas that were created from the SQL files of release 0.1.0. */
+@RealParts
+class UpgradeTest {
+
+    private static final int RELEASED = 11;
+
+    /** @param version below 11, the release's migration was interrupted */
+    @ParameterizedTest
+    @CsvSource({"INBOX, 11, false", "ALL, 11, false", "ALL, 11, true", "ALL, 4, false"})
+    void anUpgradedSchemaEqualsAFreshOne(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
+        Ownership ownership = Database.ownership(stack);
+        Template template = PartitionedOutbox.template(TableNames.DEFAULT, ownership);
+        try (Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            Database.install(connection, scope);
+            if (partitioned) {
+                Jdbc.run(
+                        connection,
+                        template.fillResource("publication.sql") + template.fillResource("partition_outbox.sql"));
+            }
+            List<String> fresh = dump(connection, partitioned);
+            connection.rollback();
+
+            installRelease(connection, scope, version);
+            if (partitioned) {
+                Jdbc.run(connection, template.fill(released("publication") + released("partition_outbox")));
+            }
+            connection.setAutoCommit(true);
+            Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
+
+            List<String> upgraded = dump(connection, partitioned);
+            assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
+            assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
+        }
+    }
+
+    @Test
+    void anUpgradeByAnAdministratorKeepsOwnersAndGrants(Stack stack) throws Exception {
+        String owner = stack.namespace() + "_owner";
+        String executor = stack.namespace() + "_executor";
+        stack.execute(
+                "CREATE ROLE " + owner,
+                "CREATE ROLE " + executor,
+                "GRANT CREATE ON DATABASE " + stack.database() + " TO " + owner);
+        try (Connection connection = stack.connect()) {
+            Jdbc.run(connection, "SET ROLE " + owner);
+            installRelease(connection, Scope.ALL, RELEASED);
+            Jdbc.run(connection, """
+                    GRANT USAGE ON SCHEMA tailrace TO %1$s;
+                    GRANT INSERT ON tailrace.outbox TO %1$s;
+                    GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO %1$s;
+                    GRANT EXECUTE ON FUNCTION tailrace.emit TO PUBLIC;
+                    REVOKE EXECUTE ON FUNCTION tailrace.millis FROM PUBLIC""".formatted(executor));
+            String functions =
+                    "SELECT oid, proowner, proacl FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace";
+            List<String> before = Database.rows(connection, functions);
+
+            Database.migrate(stack);
+
+            assertThat(Database.rows(connection, functions)).containsAll(before);
+            Jdbc.run(connection, "SET ROLE " + executor);
+            Jdbc.run(connection, """
+                    SELECT tailrace.await_callers(gen_random_uuid()), tailrace.complete_delivery('a', gen_random_uuid());
+                    SELECT tailrace.cancel_command(scheduled) FROM tailrace.schedule_command('a', 'd');
+                    INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', '2001-01-01')""");
+        } finally {
+            stack.execute(
+                    "DROP OWNED BY " + owner + ", " + executor + " CASCADE", "DROP ROLE " + owner + ", " + executor);
+        }
+    }
+
+    /** An upgrade does not scan partitions, so their size check stays NOT VALID. */
+    private static List<String> dump(Connection connection, boolean partitioned) throws Exception {
+        return Database.rows(connection, Template.resource("dump.sql")).stream()
+                .map(line -> partitioned ? line.replace(" NOT VALID", "") : line)
+                .toList();
+    }
+
+    private static void installRelease(Connection connection, Scope scope, int version) throws Exception {
+        Template template = Template.of(TableNames.DEFAULT);
+        Jdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(released("schema_version")));
+        for (Migration migration : Migration.of(scope)) {
+            if (migration.kind() != Migration.Kind.REPEATABLE && migration.version() <= version) {
+                String text = released(migration.name());
+                Jdbc.run(connection, template.fill(text));
+                Jdbc.run(
+                        connection,
+                        "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
+                                .formatted(migration.version(), migration.description(), Migration.sha256(text)));
+            }
+        }
+    }
+
+    private static String released(String name) throws IOException {
+        try (FileSystem files = FileSystems.newFileSystem(Path.of("src/test/resources/schema-0.1.0.zip"))) {
+            return Files.readString(files.getPath(name + ".sql"));
+        }
+    }
+}
