@@ -1,6 +1,5 @@
 package io.tailrace.executor;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
@@ -10,6 +9,7 @@ import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicGeneration;
 import io.tailrace.broker.TopicKeeper;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -19,33 +19,18 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.CommandTable;
-import io.tailrace.executor.claim.HoldTable;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.hold.Holds;
 import io.tailrace.executor.intake.Feed;
 import io.tailrace.executor.intake.Intake;
-import io.tailrace.executor.intake.KeyQueues;
 import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.CommandHandling;
-import io.tailrace.executor.run.HandlerRun;
-import io.tailrace.executor.run.Handling;
-import io.tailrace.executor.run.MissingGrants;
-import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
-import io.tailrace.executor.run.RunGuard;
-import io.tailrace.executor.run.SourceGate;
-import io.tailrace.executor.run.Stamper;
 import io.tailrace.executor.scrub.Scrubber;
-import io.tailrace.executor.settle.Announcer;
-import io.tailrace.executor.settle.AnswerWriter;
-import io.tailrace.executor.settle.Replies;
 import io.tailrace.executor.webhook.Webhooks;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
@@ -72,20 +57,13 @@ public final class CommandExecutor implements Part {
     private final Clock clock;
     private final MeterRegistry registry;
     private final ExecutorMetrics metrics;
-    private final MissingGrants grants = new MissingGrants();
+    private final ChannelWorkers workers;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final CountDownLatch kafkaKnown = new CountDownLatch(1);
 
-    /** Closed in reverse. Guarded by this, as are the parts. */
-    private final OpenParts opened = new OpenParts();
-
-    private @Nullable HikariDataSource pool;
-    private @Nullable SourceGate gate;
-    private @Nullable Intake intake;
-    private @Nullable KeyQueues queues;
-    private @Nullable RunGuard guard;
-    private @Nullable AnswerWriter writer;
+    /** Guarded by this, as are the other mutable fields. */
     private @Nullable Subscriptions subscriptions;
+
     private Handlers handlers;
 
     /** By which subscriptions find the topics of their events. */
@@ -111,6 +89,7 @@ public final class CommandExecutor implements Part {
         this.registry = registry;
         this.metrics = new ExecutorMetrics(
                 registry, config.source().name(), config.executor().workers());
+        this.workers = new ChannelWorkers(config, Topics.COMMANDS, metrics);
     }
 
     @Override
@@ -128,7 +107,7 @@ public final class CommandExecutor implements Part {
             try {
                 open();
             } catch (RuntimeException | Error e) {
-                opened.close();
+                workers.close();
                 own = new Health(State.FAILED, String.valueOf(e.getMessage()));
                 throw e;
             }
@@ -144,13 +123,10 @@ public final class CommandExecutor implements Part {
 
     @Override
     public synchronized Health health() {
-        SourceGate source = gate;
-        Intake reader = intake;
-        RunGuard runs = guard;
-        if (own.state() != State.READY || source == null || reader == null || runs == null) {
+        if (own.state() != State.READY) {
             return own;
         }
-        Health commands = OpenParts.health(source, reader, grants, runs);
+        Health commands = workers.health();
         Subscriptions events = subscriptions;
         return commands.isReady() && events != null ? events.health() : commands;
     }
@@ -159,37 +135,19 @@ public final class CommandExecutor implements Part {
     public void close() {
         stopping.countDown();
         kafkaKnown.countDown();
-        KeyQueues working;
-        RunGuard running;
-        AnswerWriter answers;
         Subscriptions events;
-        boolean worked;
         synchronized (this) {
             if (own.state() == State.STOPPED) {
                 return;
             }
-            worked = intake != null;
             own = new Health(State.STOPPED, "");
-            working = queues;
-            running = guard;
-            answers = writer;
             events = subscriptions;
         }
         if (events != null) {
             events.beginClose();
         }
-        if (working != null && running != null) {
-            working.stop();
-            OpenParts.drain(working, running, config.executor().stopTimeout(), "commands");
-        }
-        if (answers != null) {
-            // Before the intake leaves: what is acknowledged now still passes with its last commit.
-            answers.close();
-        }
-        synchronized (this) {
-            opened.close();
-        }
-        if (worked) {
+        workers.close();
+        if (workers.intake() != null) {
             CheckpointWriter.afterStop(config, CheckpointWriter.ofExecutors(config));
             LOG.info("Executor stopped: source={}", config.source().name());
         }
@@ -199,64 +157,16 @@ public final class CommandExecutor implements Part {
         KafkaCheck.require(config.kafka());
         Duration limit = Pool.transactionLimit(config.executor());
         handlers = Webhooks.added(handlers, config.executor().webhooks(), clock);
-        Subscriptions events = opened.add(Subscriptions.of(config, () -> routes, handlers, registry, clock));
+        Subscriptions events = workers.own(Subscriptions.of(config, () -> routes, handlers, registry, clock));
         CommandTable table = new CommandTable(config.source().tables(), limit);
-        HikariDataSource connections = opened.add(Pool.open(config, limit));
-        pool = connections;
-        Announcer announcer = opened.add(new Announcer(connections, table));
-        Duration session = Intake.session(config);
-        AnswerWriter answers =
-                opened.add(new AnswerWriter(config, config.topicNames().retry(Topics.COMMANDS), metrics, session));
-        RunGuard runs = opened.add(new RunGuard());
-        KeyQueues rows = opened.add(new KeyQueues(config.executor().workers()));
-        SourceGate source = opened.add(new SourceGate(config.source().name(), connections, table, rows, metrics));
-        HandlerSets sets = opened.add(new HandlerSets(config, handlers, metrics));
-        Handling commands = new CommandHandling(handlers, sets);
-        Stamper stamper = new Stamper(
-                table,
-                new Replies(answers, announcer, metrics, session),
-                commands,
-                metrics,
-                config.executor()::haltsKey,
-                grants);
-        HandlerRun run = new HandlerRun(
-                runs,
-                config.source(),
-                config.outbox().mode(),
-                config.executor().handlerTimeout(),
-                Around.commands(handlers),
-                metrics::ran);
-        Holds holds = opened.add(new Holds(
-                connections,
-                new HoldTable(config.source().tables()),
-                commands::knows,
-                config.executor(),
-                metrics,
-                "Commands"));
-        RowRunner.Rules rules = new RowRunner.Rules(
-                config.executor(),
-                new RowSecrets(config, metrics),
-                clock,
-                () -> ThreadLocalRandom.current().nextDouble(),
-                holds);
-        RowRunner runner = new RowRunner(Pool.connections(connections), table, source, stamper, run, commands, rules);
-        metrics.running(rows::running);
-        metrics.outlasting(runs::outlasting);
-        source.open();
-        holds.open();
+        HandlerSets sets = workers.own(new HandlerSets(config, handlers, metrics));
+        workers.open(table, new CommandHandling(handlers, sets), new RowSecrets(config, metrics), clock);
         events.open();
-        this.subscriptions = events;
-        rows.start(runner);
-        this.gate = source;
-        this.queues = rows;
-        this.guard = runs;
-        this.writer = answers;
-        Thread starter = new Thread(() -> joinWhenTopicsAndOffsetsStand(rows, sets), "tailrace-executor-starter");
-        starter.setDaemon(true);
-        starter.start();
+        subscriptions = events;
+        Daemons.start("tailrace-executor-starter", () -> joinWhenTopicsAndOffsetsStand(sets));
     }
 
-    private void joinWhenTopicsAndOffsetsStand(KeyQueues rows, HandlerSets sets) {
+    private void joinWhenTopicsAndOffsetsStand(HandlerSets sets) {
         boolean told = false;
         while (stopping.getCount() > 0) {
             try (Admin admin = Clients.admin(config.kafka())) {
@@ -271,7 +181,7 @@ public final class CommandExecutor implements Part {
                         .ensure(Intake.topics(config));
                 Topics topics = config.topicNames();
                 int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-                join(rows, sets, Feed.ofCommands(config, generation));
+                join(sets, Feed.ofCommands(config, generation));
                 return;
             } catch (StartRefused refused) {
                 giveUp(String.valueOf(refused.getMessage()));
@@ -290,7 +200,7 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private synchronized void join(KeyQueues rows, HandlerSets sets, Feed feed) {
+    private synchronized void join(HandlerSets sets, Feed feed) {
         if (own.state() == State.STOPPED) {
             return;
         }
@@ -298,25 +208,17 @@ public final class CommandExecutor implements Part {
                 "Handlers: {}; source={}",
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
-        scrub();
-        opened.add(new CheckpointWriter(config));
-        Intake reader = opened.add(new Intake(sets.memberConfig(), feed, rows, metrics));
-        reader.start();
+        if (config.redact().scrubs()) {
+            workers.own(new Scrubber(config, workers.pool(), metrics, clock)).start();
+        }
+        workers.own(new CheckpointWriter(config));
+        workers.consume(sets.memberConfig(), feed);
         sets.start();
-        intake = reader;
         Subscriptions events = subscriptions;
         if (events != null) {
             events.join();
         }
         own = new Health(State.READY, "");
-    }
-
-    /** Only where there is something to take out of rows. */
-    private void scrub() {
-        HikariDataSource connections = pool;
-        if (connections != null && config.redact().scrubs()) {
-            opened.add(new Scrubber(config, connections, metrics, clock)).start();
-        }
     }
 
     private synchronized void become(State state, String detail) {

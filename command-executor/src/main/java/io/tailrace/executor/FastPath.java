@@ -13,14 +13,12 @@ import io.tailrace.executor.claim.HoldTable.Held;
 import io.tailrace.executor.claim.OutboxTable;
 import io.tailrace.executor.claim.OutboxTable.Found;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.hold.Gate;
 import io.tailrace.executor.metric.FastPathMetrics;
-import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.EventHandling;
 import io.tailrace.executor.run.HandlerRun;
-import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.run.RunGuard;
+import io.tailrace.executor.run.RunRules;
 import io.tailrace.executor.run.SingleRun;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -128,21 +126,15 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxTable(config.source().tables());
         this.holds = new HoldTable(config.source().tables(), subscription);
-        this.handling = new EventHandling(subscription, handlers.events(), claim -> {
+        this.handling = new EventHandling(subscription, handlers, claim -> {
             throw new IllegalStateException(
                     "an event of the outbox is whole: " + claim.request().id());
         });
         this.single = new SingleRun(
                 new DeliveryTable(subscription, config.source().tables(), Pool.transactionLimit(executor)),
                 handling,
-                new HandlerRun(
-                        guard,
-                        config.source(),
-                        config.outbox().mode(),
-                        timeout,
-                        Around.events(subscription, handlers),
-                        metrics::ran),
-                new RowRunner.Rules(executor, RowSecrets.ofEvents(config), clock, () -> 0.5, Gate.OPEN),
+                new HandlerRun(guard, config.source(), config.outbox().mode(), timeout, handling, metrics::ran),
+                new RunRules(executor, RowSecrets.ofEvents(config), clock, () -> 0.5),
                 Connection::commit);
     }
 
@@ -215,7 +207,7 @@ public final class FastPath implements AutoCloseable {
         boolean taken = event.name()
                 .filter(name -> subscription.takes(name, event.content().version()))
                 .isPresent();
-        boolean isHandled = handling.knows(event.content())
+        boolean isHandled = handling.find(event.content()).isPresent()
                 && !subscription.missing().switchedOff().containsKey(called);
         if (!taken || !isHandled) {
             return done(id, Outcome.NOT_TAKEN);

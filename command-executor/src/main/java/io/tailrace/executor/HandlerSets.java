@@ -2,6 +2,7 @@ package io.tailrace.executor;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -10,6 +11,7 @@ import io.tailrace.executor.intake.DueRecord;
 import io.tailrace.executor.intake.Intake;
 import io.tailrace.executor.metric.ExecutorMetrics;
 import io.tailrace.executor.run.Peers;
+import java.lang.annotation.Target;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,11 +73,7 @@ final class HandlerSets implements Peers, AutoCloseable {
     HandlerSets(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
         this.own = handlers.digest();
-        this.timer = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "tailrace-executor-handler-sets");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = Daemons.timer("tailrace-executor-handler-sets", 1);
         metrics.handlerSets(() -> count);
     }
 

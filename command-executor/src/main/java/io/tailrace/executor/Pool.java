@@ -7,10 +7,8 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.claim.AttemptUse;
-import io.tailrace.executor.run.Connections;
 import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 
@@ -49,21 +47,6 @@ final class Pool {
         pool.setInitializationFailTimeout(-1);
         pool.setExceptionOverride(new BrokenConnections());
         return new HikariDataSource(pool);
-    }
-
-    /** The same for workers. */
-    static Connections connections(HikariDataSource pool) {
-        return new Connections() {
-            @Override
-            public Connection take() throws SQLException {
-                return pool.getConnection();
-            }
-
-            @Override
-            public void discard(Connection connection) {
-                pool.evictConnection(connection);
-            }
-        };
     }
 
     /**

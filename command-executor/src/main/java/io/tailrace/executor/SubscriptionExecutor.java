@@ -1,12 +1,12 @@
 package io.tailrace.executor;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.HiddenTopics;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -20,27 +20,14 @@ import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.claim.DeliveryTable;
-import io.tailrace.executor.claim.HoldTable;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.hold.Holds;
 import io.tailrace.executor.intake.Feed;
 import io.tailrace.executor.intake.Intake;
-import io.tailrace.executor.intake.KeyQueues;
 import io.tailrace.executor.intake.RoutedOffsets;
 import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.EventHandling;
-import io.tailrace.executor.run.HandlerRun;
-import io.tailrace.executor.run.MissingGrants;
 import io.tailrace.executor.run.RawEvents;
-import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
-import io.tailrace.executor.run.RunGuard;
-import io.tailrace.executor.run.SourceGate;
-import io.tailrace.executor.run.Stamper;
-import io.tailrace.executor.settle.Announcer;
-import io.tailrace.executor.settle.AnswerWriter;
-import io.tailrace.executor.settle.Replies;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +36,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -57,7 +43,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicListing;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,21 +65,13 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final Handlers handlers;
     private final Clock clock;
     private final ExecutorMetrics metrics;
-    private final MissingGrants grants = new MissingGrants();
-    private final KeyQueues queues;
+    private final ChannelWorkers workers;
     private final String redelivery;
-    private final RunGuard guard = new RunGuard();
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final HiddenTopics hidden = new HiddenTopics();
 
-    /** Closed in reverse. Guarded by this, as are those below. */
-    private final OpenParts opened = new OpenParts();
-
-    private @Nullable SourceGate gate;
-    private @Nullable AnswerWriter writer;
-    private @Nullable Intake intake;
+    /** Guarded by this. */
     private Health own = new Health(State.STARTING, "");
-    private volatile long stopAt;
 
     /** What is read now; its own topic among it. */
     private volatile List<String> topics = List.of();
@@ -127,7 +104,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         this.clock = clock;
         this.metrics =
                 new ExecutorMetrics(registry, config.source().name(), subscription.name(), subscription.workers());
-        this.queues = new KeyQueues(subscription.workers());
+        this.workers = new ChannelWorkers(this.config, subscription.name(), metrics);
         this.redelivery = config.topicNames().redelivery(subscription.name());
     }
 
@@ -148,106 +125,28 @@ final class SubscriptionExecutor implements AutoCloseable {
         Duration limit = Pool.transactionLimit(config.executor());
         DeliveryTable table =
                 new DeliveryTable(subscription.name(), config.source().tables(), limit);
-        HikariDataSource connections = opened.add(Pool.open(config, limit));
-        Announcer announcer = opened.add(new Announcer(connections, table));
-        Duration session = Intake.session(config);
-        AnswerWriter answers =
-                opened.add(new AnswerWriter(config, config.topicNames().retry(subscription.name()), metrics, session));
-        opened.add(guard);
-        opened.add(queues);
-        SourceGate source = opened.add(new SourceGate(config.source().name(), connections, table, queues, metrics));
-        EventHandling events = new EventHandling(
-                subscription.name(),
-                handlers.events(),
-                new RawEvents(config.kafka(), config.topicNames().rawEvents()));
-        Stamper stamper = new Stamper(
-                table,
-                new Replies(answers, announcer, metrics, session),
-                events,
-                metrics,
-                config.executor()::haltsKey,
-                grants);
-        HandlerRun run = new HandlerRun(
-                guard,
-                config.source(),
-                config.outbox().mode(),
-                config.executor().handlerTimeout(),
-                Around.events(subscription.name(), handlers),
-                metrics::ran);
-        Holds holds = opened.add(new Holds(
-                connections,
-                new HoldTable(config.source().tables(), subscription.name()),
-                events::knows,
-                config.executor(),
-                metrics,
-                "Events of " + subscription.name()));
-        RowRunner.Rules rules = new RowRunner.Rules(
-                config.executor(),
-                RowSecrets.ofEvents(config),
-                clock,
-                () -> ThreadLocalRandom.current().nextDouble(),
-                holds);
-        RowRunner runner = new RowRunner(Pool.connections(connections), table, source, stamper, run, events, rules);
-        metrics.running(queues::running);
-        metrics.outlasting(guard::outlasting);
-        gate = source;
-        writer = answers;
-        source.open();
-        holds.open();
-        queues.start(runner);
+        RawEvents raw = new RawEvents(config.kafka(), config.topicNames().rawEvents());
+        workers.open(
+                table, new EventHandling(subscription.name(), handlers, raw::read), RowSecrets.ofEvents(config), clock);
     }
 
     /** Begins to look for the topics of its events, and to read them. */
     void join() {
-        Thread follower = new Thread(this::followTopics, "tailrace-subscription-" + subscription.name());
-        follower.setDaemon(true);
-        follower.start();
+        Daemons.start("tailrace-subscription-" + subscription.name(), this::followTopics);
     }
 
     synchronized Health health() {
-        SourceGate source = gate;
-        Intake reader = intake;
-        if (own.state() != State.READY || source == null || reader == null) {
-            return named(own);
-        }
-        return named(OpenParts.health(source, reader, grants, guard));
-    }
-
-    private Health named(Health health) {
+        Health health = own.isReady() ? workers.health() : own;
         return health.isReady()
                 ? health
                 : new Health(health.state(), "subscription %s: %s".formatted(subscription.name(), health.detail()));
     }
 
-    /** Nothing begins any more; what runs may end by the stop timeout. Returns at once. */
-    void stop() {
-        synchronized (this) {
-            if (stopping.getCount() == 0) {
-                return;
-            }
-            stopping.countDown();
-            stopAt = System.nanoTime() + config.executor().stopTimeout().toNanos();
-        }
-        queues.stop();
-    }
-
     @Override
     public void close() {
-        stop();
-        Duration left = Duration.ofNanos(Math.max(0, stopAt - System.nanoTime()));
-        OpenParts.drain(queues, guard, left, subscription.name());
-        AnswerWriter answers;
-        synchronized (this) {
-            answers = writer;
-            own = new Health(State.STOPPED, "");
-        }
-        if (answers != null) {
-            // Before the intake leaves: what is acknowledged now still passes with its last commit.
-            answers.close();
-        }
-        synchronized (this) {
-            opened.close();
-        }
+        stopping.countDown();
+        become(State.STOPPED, "");
+        workers.close();
     }
 
     /** Routed topics come when their first event does. */
@@ -332,7 +231,7 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private synchronized RoutedOffsets offsets(Admin admin) {
         String group = patterns.group();
-        Intake reader = intake;
+        Intake reader = workers.intake();
         return new RoutedOffsets(
                 config,
                 group,
@@ -383,10 +282,8 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private synchronized void read(List<String> begun) {
         topics = List.copyOf(begun);
-        if (intake == null && stopping.getCount() > 0) {
-            Intake reader = opened.add(new Intake(config, feed(), queues, metrics));
-            reader.start();
-            intake = reader;
+        if (workers.intake() == null && stopping.getCount() > 0) {
+            workers.consume(config, feed());
         }
     }
 

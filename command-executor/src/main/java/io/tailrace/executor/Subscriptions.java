@@ -1,6 +1,7 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -78,10 +79,7 @@ final class Subscriptions implements AutoCloseable {
     synchronized void beginClose() {
         if (closing.isEmpty()) {
             for (SubscriptionExecutor executor : executors) {
-                Thread thread = new Thread(executor::close, "tailrace-subscription-close");
-                thread.setDaemon(true);
-                thread.start();
-                closing.add(thread);
+                closing.add(Daemons.start("tailrace-subscription-close", executor::close));
             }
         }
     }

@@ -10,14 +10,12 @@ import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.hold.Gate;
 import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.Around;
 import io.tailrace.executor.run.CommandHandling;
 import io.tailrace.executor.run.HandlerRun;
-import io.tailrace.executor.run.RowRunner;
 import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.run.RunGuard;
+import io.tailrace.executor.run.RunRules;
 import io.tailrace.executor.run.SingleRun;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -128,9 +126,9 @@ final class OneByOne {
                         source,
                         OutboxMode.TABLE,
                         executor.handlerTimeout(),
-                        Around.commands(handlers),
+                        new CommandHandling(handlers),
                         (name, time) -> {}),
-                new RowRunner.Rules(executor, RowSecrets.none(tables), clock, () -> CHANCE, Gate.OPEN),
+                new RunRules(executor, RowSecrets.none(tables), clock, () -> CHANCE),
                 Constraints::check);
     }
 

@@ -1,5 +1,6 @@
 package io.tailrace.executor.hold;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.record.HoldKind;
@@ -16,8 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * transaction. Once a second this looks again, wakes what is held no more, lets go what has a handler here, and sends the probes of broken
  * names. Any number of executors do so beside each other. Thread-safe.
  */
-public final class Holds implements Gate, AutoCloseable {
+public final class Holds implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Holds.class);
 
@@ -104,11 +103,7 @@ public final class Holds implements Gate, AutoCloseable {
         this.handled = handled;
         this.config = config;
         this.noun = noun;
-        this.timer = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "tailrace-executor-holds");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = Daemons.timer("tailrace-executor-holds", 1);
         for (HoldKind kind : HoldKind.values()) {
             metrics.held(kind.text(), () -> count(kind));
         }
@@ -119,7 +114,19 @@ public final class Holds implements Gate, AutoCloseable {
         timer.scheduleWithFixedDelay(this::watch, 0, EVERY.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    @Override
+    /** Whether a claimed row may run. */
+    public enum Verdict {
+        RUN,
+        /** It runs, and a success resumes its name. */
+        PROBE,
+        /** It waits until its name is resumed. */
+        HELD,
+        /** It waits for an executor that has its handler. */
+        MISSING,
+        /** It has no handler and must not wait. */
+        UNHANDLED
+    }
+
     public Verdict verdict(Connection claim, String name, UUID id, boolean hasHandler) throws SQLException {
         boolean answered = hasHandler && !config.switchedOff().containsKey(name);
         Map<String, Held> names = known;
@@ -134,7 +141,7 @@ public final class Holds implements Gate, AutoCloseable {
         return held.kind() == HoldKind.BROKEN && answered && id.equals(held.probe()) ? Verdict.PROBE : Verdict.HELD;
     }
 
-    @Override
+    /** Pauses a name that has no handler, in the transaction of a claim. */
     public void missing(Connection claim, String name) throws SQLException {
         Map<String, Held> names = known;
         if (names == null || !names.containsKey(name)) {
@@ -142,7 +149,7 @@ public final class Holds implements Gate, AutoCloseable {
         }
     }
 
-    @Override
+    /** Why rows of this name do not run here. */
     public String whyNot(String name) {
         String off = config.switchedOff().get(name);
         return off == null
@@ -150,7 +157,7 @@ public final class Holds implements Gate, AutoCloseable {
                 : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
     }
 
-    @Override
+    /** A handler reported an unavailable dependency. For a row without a key, {@code key} is its id. */
     public void unavailable(String name, String key, String because, Duration retryAfter, boolean probe) {
         Duration until = bounded(retryAfter);
         if (probe) {
@@ -169,7 +176,6 @@ public final class Holds implements Gate, AutoCloseable {
         }
     }
 
-    @Override
     public void succeeded(String name, boolean probe) {
         synchronized (breakers) {
             Breaker breaker = breakers.get(name);
@@ -188,12 +194,12 @@ public final class Holds implements Gate, AutoCloseable {
         }
     }
 
-    @Override
+    /** A probe failed for another reason than an unavailable dependency. */
     public void probeFailed(String name) {
         later(connection -> table.putOffProbe(connection, name, AFTER_FAILURE));
     }
 
-    @Override
+    /** A row ran after waiting. It may be the probe of a pause that this executor has not read yet. */
     public void ran(String name, UUID id, boolean well) {
         Ran now = new Ran(name, well, System.nanoTime());
         synchronized (ran) {
@@ -247,11 +253,7 @@ public final class Holds implements Gate, AutoCloseable {
 
     private void later(Learnt.Word word) {
         learnt.add(word);
-        try {
-            timer.execute(this::watch);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("Closing: what was learnt of a name is learnt anew by the next executor", closing);
-        }
+        timer.execute(this::watch);
     }
 
     private void watch() {

@@ -2,6 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.contract.OneLine;
 import io.tailrace.executor.claim.AttemptUse;
+import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.intake.Task;
@@ -43,7 +44,7 @@ final class ClaimTroubles {
         this.table = table;
         this.gate = gate;
         this.longestRun = longestRun;
-        this.patience = (int) longestRun.dividedBy(Backoff.BUSY.longest()) + 10;
+        this.patience = (int) longestRun.dividedBy(Step.MAX_BUSY_BACKOFF) + 10;
     }
 
     /** A claim, a stamp or its commit was refused. An outage, or what an operator has to mend, is the gate's to tell. */
@@ -65,20 +66,27 @@ final class ClaimTroubles {
         return Decisions.mayBeOutage(error, facts) && gate.isDown(new SQLException(error));
     }
 
-    /**
-     * Another session has the row or its key. Ends no transaction.
-     *
-     * @param stepsBack from this row so far
-     * @return whether that was told now
-     */
-    boolean busy(Connection connection, ClaimRequest row, int stepsBack) throws SQLException {
+    /** Logs when a row stays locked or invisible, and when a locked row is free again. */
+    void claimed(Connection connection, Task task, Claim.Verdict verdict) throws SQLException {
+        ClaimRequest row = task.record().row();
+        if (verdict == Claim.Verdict.BUSY) {
+            busy(connection, row, task.stepsBack());
+        } else if (!blocked.isEmpty() && blocked.remove(row.id())) {
+            LOG.info("The row that another session had locked is claimed: rowId={}", row.id());
+        }
+        if (verdict == Claim.Verdict.UNSEEN && task.stepsBack() == 10) {
+            LOG.info("Row waits for its transaction to become visible: {}", task.record());
+        }
+    }
+
+    private void busy(Connection connection, ClaimRequest row, int stepsBack) throws SQLException {
         if (stepsBack == 0 || stepsBack % patience != 0 || blocked.size() >= MOST_TOLD || blocked.contains(row.id())) {
-            return false;
+            return;
         }
         String sessions = table.sessionsWith(connection, row, longestRun);
         if (sessions.isEmpty()) {
             // An external handler has it, or others that come and go.
-            return false;
+            return;
         }
         blocked.add(row.id());
         LOG.warn(
@@ -87,13 +95,5 @@ final class ClaimTroubles {
                 row.id(),
                 OneLine.of(row.orderingKey()),
                 OneLine.whole(sessions));
-        return true;
-    }
-
-    /** Nobody else has the row. */
-    void free(UUID row) {
-        if (!blocked.isEmpty() && blocked.remove(row)) {
-            LOG.info("The row that another session had locked is claimed: rowId={}", row);
-        }
     }
 }

@@ -1,8 +1,12 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Upcasters;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -26,6 +30,21 @@ public record CommandHandling(Handlers handlers, Peers peers) implements Handlin
     @Override
     public boolean knows(String name) {
         return handlers.find(name).isPresent();
+    }
+
+    @Override
+    public String channel() {
+        return Topics.COMMANDS;
+    }
+
+    @Override
+    public List<CommandInterceptor> interceptors() {
+        return handlers.interceptors();
+    }
+
+    @Override
+    public Upcasters upcasters() {
+        return handlers.upcasters();
     }
 
     @Override

@@ -3,62 +3,69 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorTrail;
 import io.tailrace.executor.claim.Until;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
 import io.tailrace.executor.metric.ExecutorMetrics.StepBack;
-import java.util.function.Function;
+import io.tailrace.executor.settle.Answers;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** What is to become of a row whose run was not a success. */
+/** The next action for a claimed row. */
 sealed interface Decision {
 
-    /** Takes one of the four ways. */
-    <T> T match(Function<Wait, T> wait, Function<Hold, T> hold, Function<Die, T> die, Function<Repeat, T> repeat);
+    /** The error to record, if any. */
+    default @Nullable ErrorTrail trail() {
+        return null;
+    }
+
+    /** The label of a stamp in the metrics. */
+    default Outcome outcome() {
+        throw new IllegalStateException("nothing is stamped for " + this);
+    }
+
+    /** The error as the column {@code last_error} stores it. */
+    default @Nullable String lastError() {
+        ErrorTrail trail = trail();
+        return trail == null ? null : Answers.lastError(trail);
+    }
 
     /**
-     * Stamped as waiting.
+     * Run the handler.
+     *
+     * @param probe the run tests whether a broken name works again
+     */
+    record Run(CommandHandler handler, boolean probe) implements Decision {}
+
+    /** Run nothing, and report the state that the claim found. */
+    record Report() implements Decision {}
+
+    /** Send the command to an executor that may have its handler. */
+    record Forward(TopicPartition partition, String forwardedBy) implements Decision {}
+
+    /**
+     * Stamp the row as waiting.
      *
      * @param used attempts, 0 or 1
-     * @param until when it is due again
-     * @param trail of the failure; absent for a snooze
      * @param outcome for the metric
      */
-    record Wait(int used, Until until, @Nullable ErrorTrail trail, Outcome outcome) implements Decision {
-        @Override
-        public <T> T match(
-                Function<Wait, T> wait, Function<Hold, T> hold, Function<Die, T> die, Function<Repeat, T> repeat) {
-            return wait.apply(this);
-        }
-    }
+    record Wait(int used, Until until, @Nullable ErrorTrail trail, Outcome outcome) implements Decision {}
 
-    /**
-     * Stamped as held: it waits for its name, and uses nothing.
-     *
-     * @param name that holds it
-     * @param trail of what is wrong; absent when nothing is wrong with the row
-     */
+    /** Stamp the row as waiting for its paused name. Uses no attempt. */
     record Hold(String name, @Nullable ErrorTrail trail) implements Decision {
         @Override
-        public <T> T match(
-                Function<Wait, T> wait, Function<Hold, T> hold, Function<Die, T> die, Function<Repeat, T> repeat) {
-            return hold.apply(this);
+        public Outcome outcome() {
+            return Outcome.HELD;
         }
     }
 
-    /** Stamped dead. */
+    /** Stamp the row as dead. */
     record Die(int used, Reason reason, ErrorTrail trail) implements Decision {
         @Override
-        public <T> T match(
-                Function<Wait, T> wait, Function<Hold, T> hold, Function<Die, T> die, Function<Repeat, T> repeat) {
-            return die.apply(this);
+        public Outcome outcome() {
+            return Outcome.DEAD;
         }
     }
 
-    /** Not stamped: claimed and run again, and nothing was used. */
-    record Repeat(StepBack why) implements Decision {
-        @Override
-        public <T> T match(
-                Function<Wait, T> wait, Function<Hold, T> hold, Function<Die, T> die, Function<Repeat, T> repeat) {
-            return repeat.apply(this);
-        }
-    }
+    /** Stamp nothing, and claim the row again after a backoff. Uses no attempt. */
+    record Repeat(StepBack why) implements Decision {}
 }

@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.Veil;
@@ -186,6 +188,16 @@ final class Decisions {
                         "the worker that ran it was not heard of for as long as its lease; whether its effect has happened is not"
                                 + " known"),
                 facts);
+    }
+
+    /** For a row that the router could not route. The router's error text may quote the row's secrets. */
+    static Decision rejectedByRouter(Headers headers, Veil veil) {
+        Reason reason = headers.reason().orElse(Reason.MALFORMED);
+        ErrorTrail trail = new ErrorTrail(
+                headers.text(HeaderName.ERROR_CLASS).orElse("Buried"),
+                headers.text(HeaderName.ERROR_MESSAGE).map(veil::over).orElse(reason.text()),
+                headers.text(HeaderName.ERROR_STACK).map(veil::over).orElse(""));
+        return new Decision.Die(0, reason, trail);
     }
 
     /** What a run needs cannot be had. */

@@ -1,75 +1,121 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.EventContent;
+import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.EventHandlers;
-import java.util.Objects;
+import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.EventInterceptor;
+import io.tailrace.executor.handler.EventPayloadHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadHandler;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.Upcasters;
+import io.tailrace.executor.handler.Versions;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
- * Events of one subscription: what was committed comes with the record, or from the raw topic if the record does not carry it.
+ * The handlers of one subscription, adapted so that events run like commands.
  *
- * @param subscription its name
- * @param handlers of all subscriptions
- * @param payloads where a payload is found that a record does not carry
+ * @param channel the subscription's name
+ * @param payloads loads a payload that the record does not carry
  */
-public record EventHandling(String subscription, EventHandlers handlers, Payloads payloads) implements Handling {
-
-    /** Where events are kept. */
-    public interface Payloads {
-
-        /** What stands there. */
-        Kept read(Claim claim);
-    }
-
-    /**
-     * What is kept of an event.
-     *
-     * @param missing why nothing can be said; empty when it was found
-     * @param payload of the event; empty when it has none
-     * @param headersJson its own headers; empty when it has none
-     */
-    public record Kept(Optional<Missing> missing, Optional<Bytes> payload, Optional<String> headersJson) {}
+public record EventHandling(String channel, Handlers handlers, Function<Claim, Whole> payloads) implements Handling {
 
     @Override
     public Optional<CommandHandler> handlerOf(Claim claim) {
-        EventContent event = eventOf(claim);
-        return handlers.find(subscription, event.name(), event.version())
-                .map(handler -> EventRun.of(subscription, event, handler));
+        return find(claim.request().theEvent())
+                .map(handler -> handler instanceof EventPayloadHandler<?> typed
+                        ? new Typed<>(claim.name(), typed)
+                        : new Plain(claim.name(), handler));
+    }
+
+    public Optional<EventHandler> find(EventContent event) {
+        return handlers.events().find(channel, event.name(), event.version());
     }
 
     @Override
     public boolean knows(String name) {
-        return handlers.handles(subscription, name);
+        return handlers.events().handles(channel, name);
     }
 
-    /** Whether an event has a handler. */
-    public boolean knows(EventContent event) {
-        return handlers.find(subscription, event.name(), event.version()).isPresent();
+    @Override
+    public List<CommandInterceptor> interceptors() {
+        return handlers.events().interceptors().stream()
+                .map(EventHandling::adapt)
+                .toList();
+    }
+
+    @Override
+    public Upcasters upcasters() {
+        return handlers.events().upcasters();
     }
 
     @Override
     public String noun() {
-        return "Event of " + subscription;
+        return "Event of " + channel;
     }
 
     @Override
     public Whole whole(Claim claim) {
-        EventContent event = eventOf(claim);
-        if (!event.omitted()) {
-            return Whole.of(claim);
-        }
-        Kept kept = payloads.read(claim);
-        return kept.missing()
-                .map(missing -> new Whole(claim, missing))
-                .orElseGet(() -> Whole.of(claim.with(
-                        kept.payload().orElse(null), kept.headersJson().orElse(null))));
+        return claim.request().theEvent().omitted() ? payloads.apply(claim) : Whole.of(claim);
     }
 
-    private static EventContent eventOf(Claim claim) {
-        return Objects.requireNonNull(
-                claim.request().event(), () -> "row " + claim.request().id() + " is no event");
+    private static CommandInterceptor adapt(EventInterceptor interceptor) {
+        return (run, next) -> HandlerRun.requireResult(interceptor, interceptor.around((EventContext) run, next));
+    }
+
+    /** An event handler as a command handler. The context of an event implements both context types. */
+    private interface Adapter extends CommandHandler {
+
+        String name();
+
+        EventHandler handler();
+
+        @Override
+        default Set<String> names() {
+            return Set.of(name());
+        }
+
+        @Override
+        default Optional<Versions> versions() {
+            return handler().versions();
+        }
+
+        @Override
+        default Set<String> roles() {
+            return handler().roles();
+        }
+    }
+
+    private record Plain(String name, EventHandler handler) implements Adapter {
+
+        @Override
+        public Result handle(CommandContext run) throws Exception {
+            return HandlerRun.requireResult(handler, handler.handle((EventContext) run));
+        }
+    }
+
+    private record Typed<P>(String name, EventPayloadHandler<P> handler) implements Adapter, PayloadHandler<P> {
+
+        @Override
+        public Class<P> payloadType() {
+            return handler.payloadType();
+        }
+
+        @Override
+        public Optional<String> problemIn(P payload) {
+            return handler.problemIn(payload);
+        }
+
+        @Override
+        public Result handle(P payload, CommandContext run) throws Exception {
+            return HandlerRun.requireResult(handler, handler.handle(payload, (EventContext) run));
+        }
     }
 }

@@ -1,112 +1,196 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.OneLine;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.GuardedConnection;
 import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.CommandInterceptor.Next;
+import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.PayloadHandler;
+import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.RunningCommand;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
 
-/** Calls a handler through all that stands around it. Immutable. */
+/**
+ * Calls a handler and catches whatever it throws. Around the handler stand, from the outside in: the role check, the logging context, the
+ * payload check, the timeout, and the application's interceptors. Immutable.
+ */
 public final class HandlerRun {
 
-    private final RunGuard guard;
-    private final List<Stage> stages;
-    private final List<Stage> outside;
-    private final PayloadReader reader;
-    private final SourceConfig source;
-    private final OutboxMode outboxMode;
-    private final Duration timeout;
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
 
-    /**
-     * For one database.
-     *
-     * @param timeout longest run
-     * @param around what the application has put around its handlers
-     * @param ran told how long the handler of a name took
-     */
+    private final RunGuard guard;
+    private final List<CommandInterceptor> interceptors;
+    private final RunContext.Shared shared;
+    private final Duration timeout;
+    private final BiConsumer<String, Duration> durations;
+
+    /** @param durations receives the row's name and the duration of each run */
     public HandlerRun(
             RunGuard guard,
             SourceConfig source,
             OutboxMode outboxMode,
             Duration timeout,
-            Around around,
-            BiConsumer<String, Duration> ran) {
+            Handling handling,
+            BiConsumer<String, Duration> durations) {
+
         this.guard = guard;
-        this.stages = Stages.of(guard, around.interceptors(), ran);
-        this.outside = Stages.outside(guard, ran);
-        this.reader = new PayloadReader(around.upcasters(), around.mapper());
-        this.source = source;
-        this.outboxMode = outboxMode;
+        this.interceptors = handling.interceptors();
+        this.shared = new RunContext.Shared(
+                source, outboxMode, handling.channel(), new PayloadReader(handling.upcasters(), handling.mapper()));
         this.timeout = timeout;
+        this.durations = durations;
     }
 
-    Duration timeout() {
-        return timeout;
-    }
-
-    /** Runs it to its end, whatever that is. */
+    /** Runs a handler in the claim's transaction. */
     Ending call(CommandHandler handler, Connection connection, Claim claim) {
         GuardedConnection guarded = new GuardedConnection(connection);
-        RunContext context = new RunContext(claim, guarded.handed(), source, outboxMode, handler, reader);
-        Run run = new Run(handler, connection, guarded, context, timeout);
-        Ending ending;
+        Call call = new Call(handler, RunContext.of(claim, guarded.handed(), handler, shared), interceptors);
         try {
-            ending = through(stages, run);
+            return call.run(() -> guard.watch(connection, timeout, claim.id(), claim.name()));
         } finally {
             guarded.end();
         }
-        return ending;
     }
 
-    /** Runs it to its end without a connection; its lease is kept meanwhile. */
+    /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
     Ending callOutside(ExternalHandler handler, Claim claim, Lease lease) {
-        RunContext context = new RunContext(claim, null, source, outboxMode, handler, reader);
-        Run run = new Run(handler, null, null, context, timeoutOf(handler));
-        run.observer = lease::guards;
+        Call call = new Call(handler, RunContext.of(claim, null, handler, shared), List.of());
+        Duration limit = timeoutOf(handler);
         Future<?> renewal = guard.beside(lease.beat(), lease::renewWhenDue);
         try {
-            Ending ending = through(outside, run);
-            // What it returned has happened, even if somebody wanted to end it just then.
+            Ending ending = call.run(() -> lease.guards(guard.watch(null, limit, claim.id(), claim.name())));
+            // A returned result has happened, even if the run was interrupted at that moment.
             return ending.result() == null ? ending : new Ending(ending.result(), null, RunGuard.Ended.NOT, false);
         } finally {
             renewal.cancel(false);
         }
     }
 
-    /** How long a run of this handler may take. */
     Duration timeoutOf(ExternalHandler handler) {
         return handler.timeout().orElse(timeout);
     }
 
-    private static Ending through(List<Stage> stages, Run run) {
-        Result result = null;
-        Throwable thrown = null;
-        try {
-            result = entrance(stages, run).proceed();
-        } catch (Throwable whatever) {
-            // An Error too: the row that causes it must not cost this worker its thread and every other row its turn.
-            thrown = whatever;
+    static Result requireResult(Object owner, @Nullable Result result) {
+        if (result == null) {
+            throw new IllegalStateException(owner.getClass().getName() + " returned null; it must return a Result");
         }
-        return new Ending(result, thrown, run.ended, run.begun, run.interruptedByOthers);
+        return result;
     }
 
-    private static Next entrance(List<Stage> stages, Run run) {
-        Next next = Stages.handler(run);
-        for (int i = stages.size() - 1; i >= 0; i--) {
-            next = within(stages.get(i), run, next);
+    /** One call, on the handler's thread. */
+    private final class Call {
+
+        private final CommandHandler handler;
+        private final RunContext context;
+        private final List<CommandInterceptor> chain;
+        private RunGuard.Ended ended = RunGuard.Ended.NOT;
+        private boolean begun;
+        private boolean interrupted;
+
+        Call(CommandHandler handler, RunContext context, List<CommandInterceptor> chain) {
+            this.handler = handler;
+            this.context = context;
+            this.chain = chain;
         }
-        return next;
+
+        Ending run(Supplier<RunGuard.Watched> startTimeout) {
+            Result result = null;
+            Throwable thrown = null;
+            // The thread may be an application's, and serves other rows later: no MDC entry leaks in or out.
+            Map<String, String> callers = MDC.getCopyOfContextMap();
+            try {
+                fillMdc(context);
+                LOG.debug("Command runs");
+                result = RunningCommand.within(context, () -> {
+                    Optional<String> problem = check();
+                    return problem.isPresent() ? Result.rejected(problem.get()) : timed(startTimeout.get());
+                });
+                LOG.debug("Command ran: {}", result.getClass().getSimpleName());
+            } catch (Throwable any) {
+                // An Error too: one row must not end the worker's thread.
+                thrown = any;
+            } finally {
+                MDC.clear();
+                if (callers != null) {
+                    MDC.setContextMap(callers);
+                }
+            }
+            return new Ending(result, thrown, ended, begun, interrupted && ended == RunGuard.Ended.NOT);
+        }
+
+        /** The reason to reject the row without running its handler. */
+        private Optional<String> check() throws PayloadUnreadable {
+            Set<String> roles = handler.roles();
+            if (!roles.isEmpty() && Collections.disjoint(roles, context.roles())) {
+                return Optional.of("it needs one of the roles " + String.join(", ", new TreeSet<>(roles))
+                        + ", and whoever " + (context instanceof EventContext ? "published" : "scheduled")
+                        + " it has none of them");
+            }
+            return handler instanceof PayloadHandler<?> typed ? checkPayload(typed) : Optional.empty();
+        }
+
+        private <P> Optional<String> checkPayload(PayloadHandler<P> typed) throws PayloadUnreadable {
+            return typed.problemIn(context.payloadAs(typed.payloadType()));
+        }
+
+        private Result timed(RunGuard.Watched watched) throws Exception {
+            long start = System.nanoTime();
+            begun = true;
+            try {
+                return proceed(0);
+            } catch (InterruptedException e) {
+                interrupted = true;
+                throw e;
+            } finally {
+                ended = watched.finish();
+                interrupted |= watched.isInterruptedByOthers();
+                durations.accept(context.name(), Duration.ofNanos(System.nanoTime() - start));
+            }
+        }
+
+        private Result proceed(int index) throws Exception {
+            if (index == chain.size()) {
+                return requireResult(handler, handler.handle(context));
+            }
+            CommandInterceptor interceptor = chain.get(index);
+            return requireResult(interceptor, interceptor.around(context, () -> proceed(index + 1)));
+        }
     }
 
-    private static Next within(Stage stage, Run run, Next next) {
-        return () -> stage.around(run, next);
+    private static void fillMdc(RunContext context) {
+        MDC.clear();
+        putMdc("rowId", context.id().toString());
+        putMdc("name", context.name());
+        putMdc("key", context.orderingKey().orElse(null));
+        putMdc("attempt", Integer.toString(context.attempt()));
+        putMdc("tenant", context.origin().tenantId());
+        putMdc("user", context.origin().userId());
+        putMdc("correlationId", context.origin().correlationId());
+        putMdc("traceparent", context.origin().traceparent());
+    }
+
+    private static void putMdc(String key, @Nullable String value) {
+        if (value != null) {
+            MDC.put(key, OneLine.whole(value));
+        }
     }
 }

@@ -1,12 +1,32 @@
 package io.tailrace.executor.run;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Upcasters;
+import io.tailrace.executor.payload.Payloads;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Who runs the rows of one subscription, commands among them, and what is particular to them. Thread-safe. */
 public interface Handling {
+
+    /** {@code commands}, or the name of a subscription. */
+    String channel();
+
+    Handlers handlers();
+
+    /** From the outside in. */
+    List<CommandInterceptor> interceptors();
+
+    Upcasters upcasters();
+
+    default ObjectMapper mapper() {
+        return handlers().objectMapper().orElse(Payloads.DEFAULT);
+    }
 
     /** Who runs a claimed row, if anybody does. */
     Optional<CommandHandler> handlerOf(Claim claim);

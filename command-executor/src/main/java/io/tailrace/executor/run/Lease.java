@@ -1,11 +1,13 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ExternalTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,27 +28,30 @@ final class Lease {
     /** The lease divided by this is how often it is looked at. */
     private static final int BEATS = 12;
 
-    private final Connections connections;
+    private final DataSource pool;
     private final ExternalTable table;
-    private final ClaimRequest row;
-    private final UUID token;
+    private final Claim row;
+    private final UUID token = UUID.randomUUID();
     private final Duration length;
-    private long since;
+    private long since = System.nanoTime();
     private boolean over;
     private RunGuard.@Nullable Watched run;
 
-    /** @param since a {@link System#nanoTime} from before the claim was made */
-    Lease(Connections connections, ExternalTable table, ClaimRequest row, UUID token, Duration length, long since) {
-        this.connections = connections;
+    Lease(DataSource pool, ExternalTable table, Claim row, Duration length) {
+        this.pool = pool;
         this.table = table;
         this.row = row;
-        this.token = token;
         this.length = length;
-        this.since = since;
     }
 
-    UUID token() {
-        return token;
+    /** Writes the token in the claim's transaction. */
+    void begin(Connection connection) throws SQLException {
+        table.begin(connection, row, token, length);
+    }
+
+    /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */
+    Optional<Claim> end(Connection connection) throws SQLException {
+        return table.end(connection, row, token);
     }
 
     /** How often {@link #renewWhenDue} is to be called. */
@@ -55,11 +60,12 @@ final class Lease {
     }
 
     /** The run that is ended with this lease. */
-    synchronized void guards(RunGuard.Watched watched) {
+    synchronized RunGuard.Watched guards(RunGuard.Watched watched) {
         run = watched;
         if (over) {
             watched.fence();
         }
+        return watched;
     }
 
     /** Looks after it. Never throws. */
@@ -71,25 +77,25 @@ final class Lease {
         if (asked - started() < length.toNanos() / PART) {
             return;
         }
-        try (Connection connection = connections.take()) {
-            boolean mine = table.renew(connection, row, token, length);
+        try (Connection connection = pool.getConnection()) {
+            boolean mine = table.renew(connection, row.request(), token, length);
             connection.commit();
             if (mine) {
                 renewed(asked);
             } else {
-                end("somebody else has used an attempt for it, or has changed it");
+                giveUp("somebody else has used an attempt for it, or has changed it");
             }
         } catch (SQLException | RuntimeException notNow) {
             LOG.debug("The lease of an external run is not renewed yet: rowId={}", row.id(), notNow);
         }
         if (System.nanoTime() - started() >= length.toNanos()) {
-            end("its lease could not be renewed in time");
+            giveUp("its lease could not be renewed in time");
         }
     }
 
     private synchronized boolean isGivenUp() {
         if (run != null && run.isOutlasting()) {
-            end("its handler goes on after its timeout, and its lease is renewed no more");
+            giveUp("its handler goes on after its timeout, and its lease is renewed no more");
         }
         return over;
     }
@@ -102,7 +108,7 @@ final class Lease {
         since = asked;
     }
 
-    private synchronized void end(String why) {
+    private synchronized void giveUp(String why) {
         if (over) {
             return;
         }

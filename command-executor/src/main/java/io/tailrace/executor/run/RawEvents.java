@@ -10,12 +10,12 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.EventContent.Raw;
 import io.tailrace.executor.claim.EventHeaders;
-import io.tailrace.executor.run.EventHandling.Kept;
+import io.tailrace.executor.run.Handling.Missing;
+import io.tailrace.executor.run.Handling.Whole;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Reads single events from the raw topic again: of one that waited the record may have come without its payload. Opens a client for each,
  * since it is rare. Thread-safe.
  */
-public final class RawEvents implements EventHandling.Payloads {
+public final class RawEvents {
 
     private static final Logger LOG = LoggerFactory.getLogger(RawEvents.class);
 
@@ -47,8 +47,7 @@ public final class RawEvents implements EventHandling.Payloads {
         this.topic = topic;
     }
 
-    @Override
-    public Kept read(Claim claim) {
+    public Whole read(Claim claim) {
         Raw raw = Objects.requireNonNull(claim.request().event()).raw();
         TopicPartition partition = new TopicPartition(topic, raw.partition());
         Map<String, Object> settings = ClientSettings.consumer(kafka);
@@ -63,35 +62,31 @@ public final class RawEvents implements EventHandling.Payloads {
             long deadline = System.nanoTime() + PATIENCE.toNanos();
             while (raw.offset() < end && System.nanoTime() - deadline < 0) {
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
-                    return found(record, raw, claim.request().id().toString());
+                    return found(record, raw, claim);
                 }
             }
-            return raw.offset() < end ? missing(Handling.Missing.OUT_OF_REACH) : missing(Handling.Missing.GONE);
+            return raw.offset() < end ? new Whole(claim, Missing.OUT_OF_REACH) : new Whole(claim, Missing.GONE);
         } catch (OffsetOutOfRangeException cleaned) {
             LOG.debug("Not kept any more: {}@{}", partition, raw.offset(), cleaned);
-            return missing(Handling.Missing.GONE);
+            return new Whole(claim, Missing.GONE);
         } catch (KafkaException outOfReach) {
             LOG.debug("Cannot be read now: {}@{}", partition, raw.offset(), outOfReach);
-            return missing(Handling.Missing.OUT_OF_REACH);
+            return new Whole(claim, Missing.OUT_OF_REACH);
         }
     }
 
     /** A topic that was made anew has something else there. */
-    private static Kept found(ConsumerRecord<byte[], byte[]> record, Raw raw, String id) {
+    private static Whole found(ConsumerRecord<byte[], byte[]> record, Raw raw, Claim claim) {
         Headers headers = KafkaHeaders.from(record.headers());
         boolean isIt = record.offset() == raw.offset()
-                && headers.text(HeaderName.CE_ID).filter(id::equals).isPresent();
+                && headers.text(HeaderName.CE_ID)
+                        .filter(claim.id().toString()::equals)
+                        .isPresent();
         boolean isOmitted =
                 headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();
         return isIt && !isOmitted
-                ? new Kept(
-                        Optional.empty(),
-                        Optional.ofNullable(record.value()).map(Bytes::of),
-                        Optional.ofNullable(EventHeaders.json(headers)))
-                : missing(Handling.Missing.GONE);
-    }
-
-    private static Kept missing(Handling.Missing why) {
-        return new Kept(Optional.of(why), Optional.empty(), Optional.empty());
+                ? Whole.of(claim.with(
+                        record.value() == null ? null : Bytes.of(record.value()), EventHeaders.json(headers)))
+                : new Whole(claim, Missing.GONE);
     }
 }

@@ -15,17 +15,18 @@ import io.tailrace.executor.claim.CommandRow;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import java.sql.Connection;
+import java.time.Instant;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** One run, as its handler sees it. For one thread: the handler's. */
-final class RunContext implements CommandContext {
+class RunContext implements CommandContext {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -33,30 +34,30 @@ final class RunContext implements CommandContext {
     private final CommandRow row;
     private final @Nullable EventContent event;
     private final @Nullable Connection connection;
-    private final SourceConfig source;
-    private final OutboxMode outboxMode;
+    private final Shared shared;
     private final CommandHandler handler;
-    private final PayloadReader reader;
+
     private @Nullable TailraceClient client;
 
     /** What was read last: the check of the payload has read it before the handler asks for it. */
     private @Nullable Object read;
 
-    RunContext(
-            Claim claim,
-            @Nullable Connection guarded,
-            SourceConfig source,
-            OutboxMode outboxMode,
-            CommandHandler handler,
-            PayloadReader reader) {
+    /** What all runs of a channel have in common. */
+    record Shared(SourceConfig source, OutboxMode outboxMode, String channel, PayloadReader reader) {}
+
+    static RunContext of(Claim claim, @Nullable Connection guarded, CommandHandler handler, Shared shared) {
+        return claim.request().event() == null
+                ? new RunContext(claim, guarded, handler, shared)
+                : new OfEvent(claim, guarded, handler, shared);
+    }
+
+    private RunContext(Claim claim, @Nullable Connection guarded, CommandHandler handler, Shared shared) {
         this.id = claim.request().id();
         this.row = claim.theRow();
         this.event = claim.request().event();
         this.connection = guarded;
-        this.source = source;
-        this.outboxMode = outboxMode;
         this.handler = handler;
-        this.reader = reader;
+        this.shared = shared;
     }
 
     @Override
@@ -66,7 +67,7 @@ final class RunContext implements CommandContext {
 
     @Override
     public String source() {
-        return source.name();
+        return shared.source().name();
     }
 
     @Override
@@ -95,8 +96,8 @@ final class RunContext implements CommandContext {
         TailraceClient mine = client;
         if (mine == null) {
             mine = TailraceClient.builder()
-                    .tables(source.tables())
-                    .outboxMode(outboxMode)
+                    .tables(shared.source().tables())
+                    .outboxMode(shared.outboxMode())
                     .origin(this::ofRows)
                     .build();
             client = mine;
@@ -111,7 +112,7 @@ final class RunContext implements CommandContext {
 
     @Override
     public int version() {
-        return reader.version(row, stated(), handler);
+        return shared.reader().version(row, stated(), handler);
     }
 
     @Override
@@ -135,7 +136,7 @@ final class RunContext implements CommandContext {
         if (before != null && before.getClass() == type) {
             return type.cast(before);
         }
-        T value = reader.read(row, stated(), handler, type);
+        T value = shared.reader().read(row, stated(), handler, type);
         read = value;
         return value;
     }
@@ -159,16 +160,6 @@ final class RunContext implements CommandContext {
         return row.origin();
     }
 
-    /** Whether it is the run of an event. */
-    boolean isOfEvent() {
-        return event != null;
-    }
-
-    /** The event of a run of one. */
-    EventContent event() {
-        return Objects.requireNonNull(event, () -> "row " + id + " is no event");
-    }
-
     private OptionalInt stated() {
         return event == null ? OptionalInt.empty() : OptionalInt.of(event.version());
     }
@@ -180,5 +171,32 @@ final class RunContext implements CommandContext {
     @Override
     public int attempt() {
         return row.progress().attempts() + 1;
+    }
+
+    private static final class OfEvent extends RunContext implements EventContext {
+
+        private final EventContent content;
+        private final String subscription;
+
+        OfEvent(Claim claim, @Nullable Connection guarded, CommandHandler handler, Shared shared) {
+            super(claim, guarded, handler, shared);
+            this.content = claim.request().theEvent();
+            this.subscription = shared.channel();
+        }
+
+        @Override
+        public String subscription() {
+            return subscription;
+        }
+
+        @Override
+        public Instant committedAt() {
+            return Instant.ofEpochMilli(content.raw().committedMillis());
+        }
+
+        @Override
+        public boolean isReplay() {
+            return content.replay();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.OneLine;
 import java.sql.Connection;
@@ -10,7 +11,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -30,29 +30,14 @@ public final class RunGuard implements AutoCloseable {
     private static final Duration GRACE = Duration.ofSeconds(10);
 
     private final Set<Watched> watched = ConcurrentHashMap.newKeySet();
-    private final ScheduledThreadPoolExecutor timer;
+
+    /** Two threads, because a cancel may have to wait for the server. */
+    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-guard", 2);
 
     /** Apart from the timer: what it does speaks to the database, and an alarm must not wait for that. Has no thread until there is work. */
-    private final ScheduledThreadPoolExecutor renewals;
+    private final ScheduledThreadPoolExecutor renewals = Daemons.timer("tailrace-executor-lease", 2);
 
     private volatile boolean stopped;
-
-    /** Starts its timer. */
-    public RunGuard() {
-        // Two, because a cancel speaks to the server and may have to wait for it.
-        this.timer = daemons("tailrace-executor-guard");
-        this.renewals = daemons("tailrace-executor-lease");
-    }
-
-    private static ScheduledThreadPoolExecutor daemons(String name) {
-        ScheduledThreadPoolExecutor two = new ScheduledThreadPoolExecutor(2, task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
-        two.setRemoveOnCancelPolicy(true);
-        return two;
-    }
 
     /** Why a run was ended from outside. */
     enum Ended {
@@ -73,13 +58,9 @@ public final class RunGuard implements AutoCloseable {
     Watched watch(@Nullable Connection connection, Duration timeout, UUID row, String name) {
         Watched run = new Watched(Thread.currentThread(), connection, row, name);
         watched.add(run);
-        try {
-            run.alarm = timer.schedule(() -> run.end(Ended.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closing) {
-            run.end(Ended.STOP);
-        }
+        run.alarm = timer.schedule(() -> run.end(Ended.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
         // After it can be found: one of the two sees the other.
-        if (stopped) {
+        if (stopped || timer.isShutdown()) {
             run.end(Ended.STOP);
         }
         return run;
@@ -162,7 +143,7 @@ public final class RunGuard implements AutoCloseable {
             ended = why;
             thread.interrupt();
             if (why == Ended.TIMEOUT) {
-                watchOn();
+                alarm = timer.schedule(this::outlasts, GRACE.toMillis(), TimeUnit.MILLISECONDS);
             }
             if (connection == null) {
                 return;
@@ -173,14 +154,6 @@ public final class RunGuard implements AutoCloseable {
                 connection.unwrap(PGConnection.class).cancelQuery();
             } catch (SQLException unreachable) {
                 LOG.debug("Cancel did not reach the server", unreachable);
-            }
-        }
-
-        private void watchOn() {
-            try {
-                alarm = timer.schedule(this::outlasts, GRACE.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException closing) {
-                LOG.debug("Closing: nobody waits for this run any more: rowId={}", row, closing);
             }
         }
 

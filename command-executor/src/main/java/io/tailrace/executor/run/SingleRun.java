@@ -11,7 +11,6 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.claim.Until;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
-import io.tailrace.executor.settle.Answers;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims and runs one row over a connection of the caller's, by the rules of {@link RowRunner}, for whoever has neither a queue nor a
+ * Claims and runs one row over a connection of the caller's, by the rules of {@link Worker}, for whoever has neither a queue nor a
  * record of it: an application right after its own commit, a test. The transaction is the caller's to begin and, unless {@link End} does, to
  * end. Immutable; thread-safe as far as each thread brings its own connection.
  */
@@ -33,7 +32,7 @@ public final class SingleRun {
     private final RowTable table;
     private final Handling handling;
     private final HandlerRun run;
-    private final RowRunner.Rules rules;
+    private final RunRules rules;
     private final End end;
 
     /** What comes after a handler that went well and the note that its row is done; when it throws, neither has been. */
@@ -44,8 +43,7 @@ public final class SingleRun {
         void accept(Connection connection) throws SQLException;
     }
 
-    /** Over one database; the gate of the rules is not asked. */
-    public SingleRun(RowTable table, Handling handling, HandlerRun run, RowRunner.Rules rules, End end) {
+    public SingleRun(RowTable table, Handling handling, HandlerRun run, RunRules rules, End end) {
         this.table = table;
         this.handling = handling;
         this.run = run;
@@ -54,20 +52,7 @@ public final class SingleRun {
     }
 
     /** What came of it. */
-    public static final class Ran {
-
-        private final Claim claim;
-        private final @Nullable Decision decision;
-
-        private Ran(Claim claim, @Nullable Decision decision) {
-            this.claim = claim;
-            this.decision = decision;
-        }
-
-        /** What the database said; nothing was run unless it is {@code RUN}. */
-        public Claim claim() {
-            return claim;
-        }
+    public record Ran(Claim claim, @Nullable Decision decision) {
 
         /** Its handler went well, and its row is done. */
         public boolean isDone() {
@@ -76,27 +61,15 @@ public final class SingleRun {
 
         /** What became of the row, or is to become of it; empty when it was not run, or cannot be said because the connection is lost. */
         public Optional<Outcome> outcome() {
-            if (claim.verdict() != Claim.Verdict.RUN) {
+            if (claim.verdict() != Claim.Verdict.RUN || decision instanceof Decision.Repeat) {
                 return Optional.empty();
             }
-            return decision == null
-                    ? Optional.of(Outcome.COMPLETED)
-                    : decision.match(
-                            wait -> Optional.of(wait.outcome()),
-                            hold -> Optional.of(Outcome.HELD),
-                            die -> Optional.of(Outcome.DEAD),
-                            repeat -> Optional.empty());
+            return Optional.of(decision == null ? Outcome.COMPLETED : decision.outcome());
         }
 
         /** Why it did not go well. Secrets of the row are hidden in it. */
         public Optional<ErrorTrail> trail() {
-            return decision == null
-                    ? Optional.empty()
-                    : decision.match(
-                            wait -> Optional.ofNullable(wait.trail()),
-                            hold -> Optional.ofNullable(hold.trail()),
-                            die -> Optional.of(die.trail()),
-                            repeat -> Optional.empty());
+            return Optional.ofNullable(decision).map(Decision::trail);
         }
 
         /** Why it is dead; empty when it is not. */
@@ -124,7 +97,7 @@ public final class SingleRun {
     public Optional<Stamp> stamp(Connection connection, Ran ran) throws SQLException {
         Claim claim = ran.claim();
         if (ran.decision instanceof Decision.Wait wait) {
-            return table.waiting(connection, claim, wait.used(), fromNow(wait.until()), lastError(wait.trail()));
+            return table.waiting(connection, claim, wait.used(), fromNow(wait.until()), wait.lastError());
         }
         return ran.decision instanceof Decision.Die die
                 ? table.dead(
@@ -132,7 +105,7 @@ public final class SingleRun {
                         claim,
                         die.used(),
                         die.reason(),
-                        lastError(die.trail()),
+                        die.lastError(),
                         rules.config().haltsKey(claim.theRow().name()))
                 : Optional.empty();
     }
@@ -146,7 +119,7 @@ public final class SingleRun {
         try {
             return ending.isSuccess()
                     ? completed(connection, claim, ending)
-                    : Decisions.after(ending, takeBack(connection, ending), facts(claim.theRow()));
+                    : Decisions.after(ending, takeBack(connection, ending), facts(claim));
         } finally {
             if (ending.interruptedByOthers()) {
                 // The thread is the caller's, and so is its interrupt.
@@ -158,8 +131,8 @@ public final class SingleRun {
     private Decision missing(Claim claim) {
         CommandRow row = claim.theRow();
         return claim.request().event() == null
-                ? Decisions.missing(row, false, rules.names().whyNot(row.name()))
-                : Decisions.missingForEvent(facts(row));
+                ? Decisions.missing(row, false, "no handler is registered for " + row.name())
+                : Decisions.missingForEvent(facts(claim));
     }
 
     private @Nullable Decision completed(Connection connection, Claim claim, Ending ending) {
@@ -169,9 +142,9 @@ public final class SingleRun {
                 end.accept(connection);
                 return null;
             }
-            refused = Decisions.claimLost(facts(claim.theRow()));
+            refused = Decisions.claimLost(facts(claim));
         } catch (SQLException e) {
-            refused = Decisions.afterCompletion(e, facts(claim.theRow()));
+            refused = Decisions.afterCompletion(e, facts(claim));
         }
         takeBack(connection, ending);
         return refused;
@@ -202,19 +175,8 @@ public final class SingleRun {
         return Until.after(ahead.isNegative() ? Duration.ZERO : ahead.plusNanos(999_999));
     }
 
-    private static @Nullable String lastError(@Nullable ErrorTrail trail) {
-        return trail == null ? null : Answers.lastError(trail);
-    }
-
     /** Nobody comes again for a conflict: it counts like any other failure. */
-    private Decisions.Facts facts(CommandRow row) {
-        return new Decisions.Facts(
-                row,
-                rules.config().policyOf(row.name()),
-                run.timeout(),
-                rules.secrets().veil(row),
-                AttemptUse.MOST_CONFLICTS,
-                rules.clock().instant(),
-                rules.chance().getAsDouble());
+    private Decisions.Facts facts(Claim claim) {
+        return rules.facts(claim, AttemptUse.MOST_CONFLICTS);
     }
 }

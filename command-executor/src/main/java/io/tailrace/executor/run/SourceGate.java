@@ -2,6 +2,7 @@ package io.tailrace.executor.run;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.OneLine;
@@ -15,7 +16,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -57,11 +57,7 @@ public final class SourceGate implements AutoCloseable {
         this.table = table;
         this.queues = queues;
         this.metrics = metrics;
-        this.prober = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "tailrace-executor-prober");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.prober = Daemons.timer("tailrace-executor-prober", 1);
         queues.hold();
     }
 
@@ -190,11 +186,7 @@ public final class SourceGate implements AutoCloseable {
     }
 
     private void probeAfter(Duration wait) {
-        try {
-            prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("Closing, the database is not asked again", closing);
-        }
+        prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** The one place where the state changes; false if it was that already. */

@@ -1,22 +1,18 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.OneLine;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.redact.Veil;
-import io.tailrace.contract.retry.ErrorTrail;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandRow;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
+import io.tailrace.executor.intake.DueRecord;
 import io.tailrace.executor.intake.Task;
-import io.tailrace.executor.intake.Work.Turn;
 import io.tailrace.executor.metric.ExecutorMetrics;
 import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
+import io.tailrace.executor.metric.ExecutorMetrics.StepBack;
+import io.tailrace.executor.run.Step.Commit;
 import io.tailrace.executor.settle.Answer;
 import io.tailrace.executor.settle.Answers;
 import io.tailrace.executor.settle.Replies;
@@ -24,361 +20,276 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Writes down what became of a claimed row, ends the transaction, and words the answer that is sent afterwards: never before, because an
- * answer about a stamp that did not commit would be a lie. How old an answer is counts from before the transaction ends: the process may
- * be stopped in the middle of a commit. Thread-safe.
+ * Writes a decision to the claimed row, ends the transaction, and prepares the answer for the router.
+ *
+ * <p>An answer's age counts from before the commit, because the process may be suspended during the commit. Thread-safe.
  */
-public final class Stamper {
+final class Stamper {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Stamper.class);
+    /** Blocked rows that one statement stamps. */
+    private static final int MAX_BLOCKED = 1000;
 
-    /** Rows of a key that are stamped behind another one in one statement. */
-    private static final int MOST_BEHIND = 1000;
+    /** A row that is due sooner waits in its queue instead of returning to the router. */
+    private static final Duration LOCAL_WAIT = Duration.ofSeconds(1);
 
     private final RowTable table;
     private final Replies replies;
-    private final Handling handling;
+    private final RunRules rules;
     private final ExecutorMetrics metrics;
-    private final Predicate<String> halting;
-    private final Unavailability unavailability;
-    private final MissingGrants grants;
+    private final OutcomeLog log;
 
-    /**
-     * Over one database.
-     *
-     * @param halting names of rows whose keys stop when they are dead
-     */
-    public Stamper(
-            RowTable table,
-            Replies replies,
-            Handling handling,
-            ExecutorMetrics metrics,
-            Predicate<String> halting,
-            MissingGrants grants) {
-        this.grants = grants;
-        this.table = table;
-        this.replies = replies;
-        this.handling = handling;
-        this.metrics = metrics;
-        this.halting = halting;
-        this.unavailability = new Unavailability(metrics, System::nanoTime);
+    Stamper(Channel channel) {
+        this.table = channel.table();
+        this.replies = channel.replies();
+        this.rules = channel.rules();
+        this.metrics = channel.metrics();
+        this.log = new OutcomeLog(channel);
     }
 
-    Replies replies() {
-        return replies;
+    /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
+    Optional<Step> complete(Connection connection, Task task, Claim claim, boolean async) throws SQLException {
+        boolean committed = rules.secrets().stayIn(claim.name())
+                ? table.release(connection) && completeAndScrub(connection, claim)
+                : table.completeAndCommit(connection, claim, async);
+        if (!committed) {
+            return Optional.empty();
+        }
+        log.completed(claim);
+        return Optional.of(done(task, claim).with(async ? Commit.ASYNC : Commit.FLUSHED));
     }
 
-    ExecutorMetrics metrics() {
-        return metrics;
+    Step completeExternal(Connection connection, Task task, Claim claim) throws SQLException {
+        if (!completeAndScrub(connection, claim)) {
+            throw claimLost();
+        }
+        log.completed(claim);
+        return done(task, claim);
     }
 
-    /** COMPLETED has committed. */
-    Step completed(Task task, Claim claim) {
-        unavailability.over(claim.request().id());
-        grants.completed(claim.request().id(), claim.theRow().name());
-        metrics.settled(meterName(claim.theRow().name()), Outcome.COMPLETED);
-        return Step.finished(task, () -> passDone(task, claim));
+    private boolean completeAndScrub(Connection connection, Claim claim) throws SQLException {
+        if (!table.complete(connection, claim)) {
+            return false;
+        }
+        rules.secrets().scrub(connection, claim.id(), claim.name());
+        connection.commit();
+        return true;
     }
 
-    /** Found done or cancelled. Whoever did it may not know yet that it is on the disk; a commit after the lock of the row makes sure. */
-    Step settled(Connection connection, Task task, Claim claim) throws SQLException {
-        if (table.commitsLazily()) {
+    /** Carries out any decision but {@code Run} and {@code Repeat}. */
+    Step stamp(Connection connection, KeyBatch batch, Claim claim, Decision decision) throws SQLException {
+        Task task = batch.current();
+        if (decision instanceof Decision.Report) {
+            return report(connection, batch, claim);
+        }
+        if (decision instanceof Decision.Forward to) {
+            connection.rollback();
+            return answer(task, Answers.forwarded(task.record(), to.partition(), to.forwardedBy()));
+        }
+        CommandRow row = claim.theRow();
+        boolean stopsKey = row.orderingKey() != null && rules.config().haltsKey(row.name());
+        Stamp stamp = write(connection, table, claim, decision, stopsKey);
+        Step step;
+        if (decision instanceof Decision.Die die) {
+            Answer answer = Answers.dead(task.record(), row, stamp, die.reason(), die.trail());
+            step = commitDead(connection, task, stopsKey ? answer.halting() : answer, stamp.turn());
+        } else {
+            Answer answer = Answers.waits(task.record(), row, stamp, decision.trail());
+            step = commitWaiting(connection, batch, claim, stamp.place(), answer);
+        }
+        log.stamped(row, stamp, decision, stopsKey);
+        return step;
+    }
+
+    /** Writes the stamp of a {@code Wait}, {@code Hold} or {@code Die}, and leaves the transaction open. */
+    static Stamp write(Connection connection, RowTable table, Claim claim, Decision decision, boolean stopsKey)
+            throws SQLException {
+        Optional<Stamp> stamp;
+        if (decision instanceof Decision.Wait wait) {
+            stamp = table.waiting(connection, claim, wait.used(), wait.until(), decision.lastError());
+        } else if (decision instanceof Decision.Hold hold) {
+            stamp = table.held(connection, claim, hold.name(), decision.lastError());
+        } else if (decision instanceof Decision.Die die) {
+            stamp = table.dead(connection, claim, die.used(), die.reason(), decision.lastError(), stopsKey);
+        } else {
+            throw new IllegalArgumentException("nothing is stamped for " + decision);
+        }
+        return stamp.orElseThrow(Stamper::claimLost);
+    }
+
+    private Step commitDead(Connection connection, Task task, Answer answer, int revision) throws SQLException {
+        long asOf = System.nanoTime();
+        connection.commit();
+        return Step.finished(task, () -> replies.sendDead(task, answer, revision, asOf));
+    }
+
+    /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
+    private Step commitWaiting(Connection connection, KeyBatch batch, Claim claim, Place place, Answer answer)
+            throws SQLException {
+        Map<Task, Answer> blocked = stampBlocked(connection, claim, place.packed(), blockable(batch), claim.id());
+        return commit(connection, Map.of(batch.current(), answer), blocked);
+    }
+
+    private Step report(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        Task task = batch.current();
+        return switch (claim.verdict()) {
+            case BUSY -> backOff(connection, task, StepBack.BUSY);
+            case UNSEEN -> backOff(connection, task, StepBack.UNSEEN);
+            case EARLY -> notDue(connection, task, claim);
+            case GONE -> {
+                connection.rollback();
+                log.gone(task, claim);
+                yield answer(task, Answers.gone(task.record(), claim));
+            }
+            case SETTLED -> alreadyDone(connection, task, claim);
+            case REPEAT, DEAD -> repeatAnswer(connection, batch, claim);
+            case BEHIND -> blocked(connection, batch, claim);
+            case RUN, EXPIRED -> throw new IllegalArgumentException(claim.verdict() + " needs a decision");
+        };
+    }
+
+    private Step backOff(Connection connection, Task task, StepBack why) throws SQLException {
+        connection.rollback();
+        return Step.backOff(task, why, metrics);
+    }
+
+    private Step notDue(Connection connection, Task task, Claim claim) throws SQLException {
+        long asOf = System.nanoTime();
+        connection.rollback();
+        if (claim.waitMillis() < LOCAL_WAIT.toMillis()) {
+            metrics.steppedBack(StepBack.EARLY);
+            return Step.again(Duration.ofMillis(Math.max(1, claim.waitMillis())));
+        }
+        log.count(claim.name(), Outcome.EARLY);
+        Answer answer = Answers.early(task.record(), claim.theRow(), claim.waitMillis());
+        return Step.finished(task, () -> replies.send(task, answer, asOf));
+    }
+
+    private Step alreadyDone(Connection connection, Task task, Claim claim) throws SQLException {
+        // A row that was cancelled before its run still has its secrets.
+        boolean scrubbed = rules.secrets().scrub(connection, claim.id(), claim.name());
+        // Committing the row lock flushes another worker's asynchronous completion.
+        if (scrubbed || table.commitsLazily()) {
             connection.commit();
         } else {
             connection.rollback();
         }
-        metrics.settled(meterName(claim.theRow().name()), Outcome.SETTLED);
-        return Step.finished(task, () -> passDone(task, claim));
+        log.count(claim.name(), Outcome.SETTLED);
+        return done(task, claim);
     }
 
-    /** There is no row: nothing to stamp, and its key goes on. */
-    Step gone(Connection connection, Task task, Claim claim) throws SQLException {
-        connection.rollback();
-        metrics.settled(meterName(task.record().name()), Outcome.ROW_GONE);
-        LOG.warn("Command has no row, its transaction is {}: {}", claim.detail(), task.record());
-        return Step.finished(task, () -> replies.send(task, Answers.gone(task.record(), claim)));
-    }
-
-    /** Not due, and not so soon that it is waited for here. Nothing is stamped. */
-    Step early(Connection connection, Task task, Claim claim) throws SQLException {
-        long asOf = System.nanoTime();
-        connection.rollback();
-        metrics.settled(meterName(claim.theRow().name()), Outcome.EARLY);
-        return Step.finished(
-                task, () -> replies.send(task, Answers.early(task.record(), claim.theRow(), claim.waitMillis()), asOf));
-    }
-
-    /** The row was stamped at this turn by somebody whose answer may not have got through. What is queued behind it waits too. */
-    Step repeated(Connection connection, Turn turn, Claim claim) throws SQLException {
-        Task head = turn.head();
+    /** The row has a newer stamp, whose answer may have been lost. */
+    private Step repeatAnswer(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        Task task = batch.current();
         CommandRow row = claim.theRow();
-        metrics.settled(meterName(row.name()), Outcome.REPEATED);
+        log.count(row.name(), Outcome.REPEATED);
         if (row.isDead()) {
-            // What stands on the row: the names whose keys stop may be others by now, or an operator has let this one
-            // go on.
-            boolean halts = table.halts(connection, head.record().row());
+            // The row decides: the configuration may have changed, or an operator has skipped the row.
+            boolean stopsKey = table.halts(connection, task.record().row());
+            Answer dead = Answers.repeated(task.record(), claim);
+            Answer answer = stopsKey ? dead.halting() : dead;
             long asOf = System.nanoTime();
             connection.rollback();
-            Answer answer = Answers.repeated(head.record(), claim);
             return Step.finished(
-                    head,
-                    () -> replies.sendDead(
-                            head,
-                            halts ? answer.halting() : answer,
-                            row.progress().turn(),
-                            asOf));
+                    task, () -> replies.sendDead(task, answer, row.progress().turn(), asOf));
         }
-        if (Answers.hasLeftItsPlace(head.record(), row)) {
-            return leftItsLane(connection, head);
+        if (Answers.hasLeftItsPlace(task.record(), row)) {
+            // The command was rescheduled, and the router has a later record of it.
+            connection.rollback();
+            return answerLane(task, () -> Answers.left(task.record()));
         }
-        Place place = Objects.requireNonNullElse(
-                row.progress().place(), head.record().row().place());
-        Followers followers = behindOf(connection, turn, row, place);
-        long asOf = System.nanoTime();
-        connection.commit();
-        return Step.finished(followers.with(head), () -> {
-            replies.send(head, ofItsLane(Answers.repeated(head.record(), claim), row.name()), asOf);
-            followers.answer(head.record().row().id(), asOf);
-        });
+        Answer answer = withKeyPolicy(Answers.repeated(task.record(), claim), row.name());
+        return commitWaiting(connection, batch, claim, placeOf(task, claim), answer);
     }
 
-    /**
-     * A pending command with a higher turn was put off: it has left the line of its key, and the router has a later record of it. Its lane, if
-     * it was sent by one, is done with it.
-     */
-    private Step leftItsLane(Connection connection, Task task) throws SQLException {
-        connection.rollback();
-        return Step.finished(task, () -> {
-            if (task.record().released()) {
-                replies.send(task, Answers.left(task.record()));
-            } else {
-                task.pass();
-            }
-        });
+    /** An earlier row of the key waits, so this row and the queued ones wait too. */
+    private Step blocked(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        Task task = batch.current();
+        List<Task> queued = new ArrayList<>(List.of(task));
+        queued.addAll(blockable(batch));
+        Map<Task, Answer> blocked =
+                stampBlocked(connection, claim, placeOf(task, claim).packed() - 1, queued, claim.met());
+        Step step = commit(connection, Map.of(), blocked);
+        // The row may have changed between two statements; the next claim finds out how.
+        return blocked.containsKey(task) ? step : Step.backOff(task, StepBack.BUSY, metrics);
     }
 
-    /** A row of the key that stands before this one waits: so does this one, and what is queued behind it. Uses nothing. */
-    Step behind(Connection connection, Turn turn, Claim claim) throws SQLException {
-        Task head = turn.head();
-        CommandRow row = claim.theRow();
-        Place own = Objects.requireNonNullElse(
-                row.progress().place(), head.record().row().place());
-        List<Task> queued = new ArrayList<>(List.of(head));
-        queued.addAll(stampable(turn));
-        Followers followers =
-                stampBehind(connection, Objects.requireNonNull(row.orderingKey()), own.packed() - 1, queued);
-        long asOf = System.nanoTime();
-        connection.commit();
-        UUID met = claim.met();
-        return Step.finished(followers.tasks(), () -> followers.answer(met, asOf));
-    }
-
-    /**
-     * The router gave the row up.
-     *
-     * @param veil over what it says of the row, which may quote the row's secrets
-     */
-    Step buried(Connection connection, Task task, Claim claim, Veil veil) throws SQLException {
-        Headers headers = task.record().headers();
-        Reason reason = headers.reason().orElse(Reason.MALFORMED);
-        ErrorTrail trail = new ErrorTrail(
-                headers.text(HeaderName.ERROR_CLASS).orElse("Buried"),
-                headers.text(HeaderName.ERROR_MESSAGE).map(veil::over).orElse(reason.text()),
-                headers.text(HeaderName.ERROR_STACK).map(veil::over).orElse(""));
-        return dead(connection, task, claim, new Decision.Die(0, reason, trail));
-    }
-
-    /** Stamps what a run came to. */
-    Step conclude(Connection connection, Turn turn, Claim claim, Decision decision) throws SQLException {
-        if (decision instanceof Decision.Wait wait) {
-            return waits(connection, turn, claim, wait);
-        }
-        if (decision instanceof Decision.Hold hold) {
-            return held(connection, turn, claim, hold);
-        }
-        if (decision instanceof Decision.Die die) {
-            return dead(connection, turn.head(), claim, die);
-        }
-        throw new IllegalArgumentException("nothing is stamped for " + decision);
-    }
-
-    /** Stamps a failure that has not happened, to be committed; nobody is told of it as long as this process lives. */
-    Stamp accuse(Connection connection, Claim claim, Decision.Wait failure) throws SQLException {
-        return required(waiting(connection, claim, failure));
-    }
-
-    private Optional<Stamp> waiting(Connection connection, Claim claim, Decision.Wait wait) throws SQLException {
-        ErrorTrail trail = wait.trail();
-        return table.waiting(
-                connection, claim, wait.used(), wait.until(), trail == null ? null : Answers.lastError(trail));
-    }
-
-    private Step waits(Connection connection, Turn turn, Claim claim, Decision.Wait wait) throws SQLException {
-        ErrorTrail trail = wait.trail();
-        Stamp stamp = required(waiting(connection, claim, wait));
-        Step step = waits(connection, turn, claim, stamp, trail);
-        CommandRow row = claim.theRow();
-        metrics.settled(meterName(row.name()), wait.outcome());
-        metrics.attempted(meterName(row.name()), wait.used());
-        if (wait.outcome() == Outcome.UNAVAILABLE && trail != null) {
-            unavailability.again(stamp.id(), row.name(), Duration.ofMillis(stamp.waitMillis()), trail.message());
-        } else {
-            unavailability.over(stamp.id());
-        }
-        if (wait.used() > 0 && trail != null) {
-            LOG.info(
-                    "{} failed, it is tried again: rowId={} key={} name={} attempt={} waitMs={} error={}; more: last_error of its row",
-                    handling.noun(),
-                    stamp.id(),
-                    OneLine.of(row.orderingKey()),
-                    OneLine.of(row.name()),
-                    stamp.attempts(),
-                    stamp.waitMillis(),
-                    OneLine.of(trail.errorClass()));
-        }
-        return step;
-    }
-
-    private Step held(Connection connection, Turn turn, Claim claim, Decision.Hold hold) throws SQLException {
-        ErrorTrail trail = hold.trail();
-        Stamp stamp =
-                required(table.held(connection, claim, hold.name(), trail == null ? null : Answers.lastError(trail)));
-        Step step = waits(connection, turn, claim, stamp, trail);
-        metrics.settled(meterName(claim.theRow().name()), Outcome.HELD);
-        unavailability.over(stamp.id());
-        return step;
-    }
-
-    /** Commits the stamp of a row that waits, and those of the rows behind it. */
-    private Step waits(Connection connection, Turn turn, Claim claim, Stamp stamp, @Nullable ErrorTrail trail)
-            throws SQLException {
-        Task head = turn.head();
-        CommandRow row = claim.theRow();
-        grants.waits(stamp.id(), row.name(), trail);
-        Followers followers = behindOf(connection, turn, row, stamp.place());
-        long asOf = System.nanoTime();
-        connection.commit();
-        return Step.finished(followers.with(head), () -> {
-            replies.send(head, Answers.waits(head.record(), row, stamp, trail), asOf);
-            followers.answer(stamp.id(), asOf);
-        });
-    }
-
-    private Step dead(Connection connection, Task task, Claim claim, Decision.Die die) throws SQLException {
-        CommandRow row = claim.theRow();
-        boolean halts = row.orderingKey() != null && halting.test(row.name());
-        Stamp stamp = required(
-                table.dead(connection, claim, die.used(), die.reason(), Answers.lastError(die.trail()), halts));
-        long asOf = System.nanoTime();
-        connection.commit();
-        metrics.settled(meterName(row.name()), Outcome.DEAD);
-        unavailability.over(stamp.id());
-        metrics.attempted(meterName(row.name()), die.used());
-        LOG.warn(
-                "{} is dead{}: rowId={} key={} name={} reason={} attempts={} error={}",
-                handling.noun(),
-                halts ? ", and its key stops" : "",
-                stamp.id(),
-                OneLine.of(row.orderingKey()),
-                OneLine.of(row.name()),
-                die.reason(),
-                stamp.attempts(),
-                OneLine.of(die.trail().errorClass()));
-        Answer answer = Answers.dead(task.record(), row, stamp, die.reason(), die.trail());
-        return Step.finished(task, () -> replies.sendDead(task, halts ? answer.halting() : answer, stamp.turn(), asOf));
-    }
-
-    /** We hold the row's lock and read its turn under it: a stamp that finds nothing is a bug, or somebody wrote around the functions. */
-    private static Stamp required(Optional<Stamp> stamp) throws SQLException {
-        return stamp.orElseThrow(() -> new SQLException("the claim is no longer this transaction's"));
-    }
-
-    private void passDone(Task task, Claim claim) {
-        if (task.record().released()) {
-            replies.send(task, Answers.done(task.record(), claim.theRow()));
-        } else {
-            task.pass();
-        }
-    }
-
-    private Followers behindOf(Connection connection, Turn turn, CommandRow row, Place place) throws SQLException {
-        String key = row.orderingKey();
-        return key == null
-                ? new Followers(Map.of(), List.of())
-                : stampBehind(connection, key, place.packed(), stampable(turn));
-    }
-
-    /** What the router gave up is not to wait but to die; it is claimed on its own. */
-    private static List<Task> stampable(Turn turn) {
-        return turn.behind(MOST_BEHIND).stream()
+    /** A row that the router has rejected does not wait. Its own claim stamps it dead. */
+    private static List<Task> blockable(KeyBatch batch) {
+        return batch.following(MAX_BLOCKED).stream()
                 .filter(task -> !task.record().row().bury())
                 .toList();
     }
 
-    private Followers stampBehind(Connection connection, String key, long after, List<Task> queued)
+    private Map<Task, Answer> stampBlocked(
+            Connection connection, Claim claim, long after, List<Task> queued, @Nullable UUID blocker)
             throws SQLException {
+        String key = claim.theRow().orderingKey();
+        if (key == null) {
+            return Map.of();
+        }
         List<ClaimRequest> requests =
                 queued.stream().map(task -> task.record().row()).toList();
-        // After a failover two records of one row may both pass the fence; the later stamp is the row's.
-        Map<UUID, Stamp> stamps = table.behind(connection, key, after, requests).stream()
-                .collect(Collectors.toMap(Stamp::id, Function.identity(), (earlier, later) -> later));
-        List<Task> stamped = queued.stream()
-                .filter(task -> stamps.containsKey(task.record().row().id()))
-                .toList();
-        return new Followers(stamps, stamped);
-    }
-
-    /** A lane that is too long asks who is to be given up: one that comes back behind says whether its key would stop. */
-    private Answer ofItsLane(Answer answer, String name) {
-        return answer.kind() == Kind.BEHIND && halting.test(name) ? answer.halting() : answer;
-    }
-
-    private String meterName(String name) {
-        return handling.knows(name) ? name : ExecutorMetrics.NO_HANDLER;
-    }
-
-    /** Rows that were stamped behind another one. */
-    private final class Followers {
-
-        private final Map<UUID, Stamp> stamps;
-        private final List<Task> tasks;
-
-        private Followers(Map<UUID, Stamp> stamps, List<Task> tasks) {
-            this.stamps = stamps;
-            this.tasks = tasks;
-        }
-
-        List<Task> tasks() {
-            return tasks;
-        }
-
-        List<Task> with(Task head) {
-            List<Task> all = new ArrayList<>(tasks);
-            all.add(head);
-            return all;
-        }
-
-        void answer(@Nullable UUID met, long asOf) {
-            for (Task task : tasks) {
-                Stamp stamp =
-                        Objects.requireNonNull(stamps.get(task.record().row().id()));
-                metrics.settled(meterName(task.record().name()), Outcome.BEHIND);
-                Answer answer = Answers.behind(task.record(), null, stamp, met);
-                replies.send(task, ofItsLane(answer, task.record().name()), asOf);
+        Map<UUID, Stamp> stamps = new HashMap<>();
+        // After a failover two records of one row may both pass the fence. The later stamp counts.
+        table.behind(connection, key, after, requests).forEach(stamp -> stamps.put(stamp.id(), stamp));
+        Map<Task, Answer> answers = new LinkedHashMap<>();
+        for (Task task : queued) {
+            DueRecord record = task.record();
+            Stamp stamp = stamps.get(record.row().id());
+            if (stamp != null) {
+                answers.put(task, withKeyPolicy(Answers.behind(record, null, stamp, blocker), record.name()));
             }
         }
+        return answers;
+    }
+
+    private Step commit(Connection connection, Map<Task, Answer> head, Map<Task, Answer> blocked) throws SQLException {
+        Map<Task, Answer> answers = new LinkedHashMap<>(head);
+        answers.putAll(blocked);
+        long asOf = System.nanoTime();
+        connection.commit();
+        return Step.finished(List.copyOf(answers.keySet()), () -> {
+            blocked.keySet().forEach(task -> log.count(task.record().name(), Outcome.BEHIND));
+            answers.forEach((task, answer) -> replies.send(task, answer, asOf));
+        });
+    }
+
+    /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
+    private Answer withKeyPolicy(Answer answer, String name) {
+        return answer.kind() == Kind.BEHIND && rules.config().haltsKey(name) ? answer.halting() : answer;
+    }
+
+    private Step done(Task task, Claim claim) {
+        return answerLane(task, () -> Answers.done(task.record(), claim.theRow()));
+    }
+
+    /** The router awaits an answer only for a row that it dispatched from a lane. */
+    private Step answerLane(Task task, Supplier<Answer> answer) {
+        return task.record().released() ? answer(task, answer.get()) : Step.finished(task, task::pass);
+    }
+
+    /** For an answer that never becomes outdated. */
+    private Step answer(Task task, Answer answer) {
+        return Step.finished(task, () -> replies.send(task, answer));
+    }
+
+    private static Place placeOf(Task task, Claim claim) {
+        Place stored = claim.theRow().progress().place();
+        return stored != null ? stored : task.record().row().place();
+    }
+
+    /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */
+    private static SQLException claimLost() {
+        return new SQLException("the claim is no longer this transaction's");
     }
 }

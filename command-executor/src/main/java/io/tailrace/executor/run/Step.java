@@ -2,63 +2,63 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.intake.Task;
 import io.tailrace.executor.intake.Work;
+import io.tailrace.executor.metric.ExecutorMetrics;
+import io.tailrace.executor.metric.ExecutorMetrics.StepBack;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Where one claim has led, once its transaction has ended.
+ * The result of one claim after its transaction has ended.
  *
- * @param outcome for the queue
- * @param afterwards what is said when the connection has been given back: answers, and offsets that pass
- * @param disk what its commit says of the disk
- * @param next what is to be done then instead of both, and what that has led to; null when this is the end
+ * @param outcome for the key's queue
+ * @param answers sends answers and advances offsets; called once the commit is durable and the connection is returned
  */
-record Step(
-        Work.Outcome outcome,
-        Runnable afterwards,
-        Disk disk,
-        @Nullable Supplier<Step> next) {
+record Step(Work.Outcome outcome, Runnable answers, Commit commit) {
 
-    /** What a commit says of the disk. */
-    enum Disk {
-        /** It is there, with all that this connection committed before it. */
-        KNOWN,
-        /** It will be there soon; nothing may be said before it is known. */
-        OWED,
-        /** There was no commit, or nobody looked. */
-        UNTOUCHED
+    static final Duration MAX_BUSY_BACKOFF = Duration.ofMillis(250);
+
+    static final Step LEASED = new Step(Work.Outcome.finished(List.of()), () -> {}, Commit.LEASE);
+
+    /** How the transaction ended. */
+    enum Commit {
+        /** A completion that was flushed, with all earlier commits of the connection. */
+        FLUSHED,
+        /** A completion that may not be flushed yet. */
+        ASYNC,
+        /** The lease of an external handler was committed and flushed. */
+        LEASE,
+        /** A rollback, or a commit that may have flushed nothing. */
+        OTHER
     }
 
-    /** The end is not reached: it goes on so, without a connection. */
-    static Step on(Supplier<Step> next) {
-        return new Step(Work.Outcome.again(Duration.ZERO), () -> {}, Disk.UNTOUCHED, next);
+    static Step finished(Task task, Runnable answers) {
+        return finished(List.of(task), answers);
     }
 
-    /** Goes on to the end. */
-    Step last() {
-        Step step = this;
-        while (step.next != null) {
-            step = step.next.get();
-        }
-        return step;
+    static Step finished(List<Task> tasks, Runnable answers) {
+        return new Step(Work.Outcome.finished(tasks), answers, Commit.OTHER);
     }
 
     static Step again(Duration wait) {
-        return new Step(Work.Outcome.again(wait), () -> {}, Disk.UNTOUCHED, null);
+        return new Step(Work.Outcome.again(wait), () -> {}, Commit.OTHER);
     }
 
-    static Step finished(Task task, Runnable afterwards) {
-        return finished(List.of(task), afterwards);
+    /** The row is claimed again after a wait that doubles each time. */
+    static Step backOff(Task task, StepBack why, ExecutorMetrics metrics) {
+        metrics.steppedBack(why);
+        long factor = 1L << Math.min(task.countStepBack() - 1, 30);
+        long millis = switch (why) {
+            case CONFLICT -> Math.min(5 * factor, 50);
+            case BUSY, FENCED -> Math.min(5 * factor, MAX_BUSY_BACKOFF.toMillis());
+            // A commit becomes visible within milliseconds, unless it waits for a standby.
+            case UNSEEN, EARLY -> Math.min(5 * factor, 1_000);
+            // A row may break its connection on every run.
+            case LOST, OUTAGE -> Math.min(20 * factor, 5_000);
+        };
+        return again(Duration.ofMillis(millis));
     }
 
-    static Step finished(List<Task> tasks, Runnable afterwards) {
-        return new Step(Work.Outcome.finished(tasks), afterwards, Disk.UNTOUCHED, null);
-    }
-
-    /** The same, of a row whose completion has committed. */
-    Step committed(boolean lazily) {
-        return new Step(outcome, afterwards, lazily ? Disk.OWED : Disk.KNOWN, next);
+    Step with(Commit how) {
+        return new Step(outcome, answers, how);
     }
 }

@@ -172,7 +172,8 @@ class PayloadReaderTest {
         Handlers handlers =
                 Handlers.builder().objectMapper(own).build().toBuilder().build();
         assertThat(mixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
-        assertThat(Around.events("billing", handlers).mapper()).isSameAs(own);
+        assertThat(new EventHandling("billing", handlers, Handling.Whole::of).mapper())
+                .isSameAs(own);
     }
 
     private static Mixed mixed(Handlers handlers, String payload) throws PayloadUnreadable {
@@ -240,7 +241,7 @@ class PayloadReaderTest {
 
     private static <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
-        return new PayloadReader(handlers.upcasters(), Around.commands(handlers).mapper())
+        return new PayloadReader(handlers.upcasters(), new CommandHandling(handlers).mapper())
                 .read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executors, one look at a time: the claims, stamps and answers are the product's, on its own functions; when to ask for which stands here as in its
- * {@code RowRunner} and {@code Stamper}, without their threads.
+ * {@code Worker} and {@code Stamper}, without their threads.
  */
 final class Executor {
 

@@ -1,7 +1,7 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
-import io.tailrace.executor.hold.Gate;
+import io.tailrace.executor.hold.Holds;
 import io.tailrace.executor.metric.ExecutorMetrics;
 import java.time.Duration;
 import java.util.Objects;
@@ -11,17 +11,17 @@ import java.util.Objects;
  *
  * @param names who is told
  */
-record Lessons(Gate names) {
+record NameHealth(Holds names) {
 
     /** It went well. */
     void succeeded(Claim claim, boolean probe) {
-        names.succeeded(claim.theRow().name(), probe);
+        names.succeeded(claim.name(), probe);
         ran(claim, probe, true);
     }
 
     /** What a run says of its name. A probe that finds its dependency away is held like all the others. */
     Decision of(Decision decision, Claim claim, boolean probe) {
-        String name = claim.theRow().name();
+        String name = claim.name();
         if (!(decision instanceof Decision.Repeat)) {
             ran(claim, probe, false);
         }
@@ -29,8 +29,7 @@ record Lessons(Gate names) {
                 && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
                 && wait.trail() != null) {
             Duration retryAfter = Duration.ofMillis(wait.until().waitMillis().orElse(0));
-            String key = Objects.requireNonNullElseGet(
-                    claim.theRow().orderingKey(), claim.request().id()::toString);
+            String key = Objects.requireNonNullElseGet(claim.theRow().orderingKey(), claim.id()::toString);
             names.unavailable(name, key, wait.trail().message(), retryAfter, probe);
             return probe ? new Decision.Hold(name, wait.trail()) : decision;
         }
@@ -43,7 +42,7 @@ record Lessons(Gate names) {
     private void ran(Claim claim, boolean probe, boolean well) {
         // No probe is a row that was never stamped.
         if (!probe && claim.request().turn() > 0) {
-            names.ran(claim.theRow().name(), claim.request().id(), well);
+            names.ran(claim.name(), claim.id(), well);
         }
     }
 }

@@ -1,0 +1,33 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.intake.Task;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/** The in-memory state of a row between two of its claims. A crash loses it, and the row runs again. One worker uses it at a time. */
+final class ClaimState implements Task.Memo {
+
+    /** Consecutive serialization failures, deadlocks and outages. */
+    int conflicts;
+
+    /** The result of a run that could not be stamped in its own transaction. */
+    @Nullable
+    Decision unstamped;
+
+    /** An external run whose result is not written yet. */
+    @Nullable
+    ExternalRun external;
+
+    /** The revision that a provisional failure gave the row; see {@link CrashSuspects}. */
+    OptionalInt revision = OptionalInt.empty();
+
+    /** The row's state before its provisional failure; null while the row has no such failure. */
+    CommandRow.@Nullable Progress beforeFailure;
+
+    static ClaimState of(Task task) {
+        ClaimState state = task.memo(ClaimState.class).orElseGet(ClaimState::new);
+        task.memo(state);
+        return state;
+    }
+}

@@ -1,0 +1,115 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.claim.Stamp;
+import io.tailrace.executor.intake.Task;
+import io.tailrace.executor.settle.Answers;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.OptionalInt;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts an attempt for a row that crashes the process.
+ *
+ * <p>The first rows of a partition whose owner died are suspects. A suspect gets a committed provisional failure before it runs, and the
+ * run's transaction removes that failure. If this process dies too, the failure stays and the next owner answers it. Thread-safe.
+ */
+record CrashSuspects(Channel channel) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CrashSuspects.class);
+
+    private static final String DIED = Answers.lastError(Decisions.WORKER_DIED);
+
+    /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
+    Claim claim(Connection connection, Task task) throws SQLException {
+        RowTable table = channel.table();
+        ClaimRequest request = request(task);
+        CommandRow.Progress before = ClaimState.of(task).beforeFailure;
+        if (before != null) {
+            table.acquit(connection, request, before);
+        }
+        Claim claim = table.claim(connection, request);
+        if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.theRow())) {
+            return claim;
+        }
+        // The row must be stamped dead at its own revision. If it is blocked, that happens on its next dispatch.
+        Claim current =
+                table.claim(connection, request.at(claim.theRow().progress().turn()));
+        return current.verdict() == Claim.Verdict.RUN ? current : claim;
+    }
+
+    boolean crashedInLastAttempt(CommandRow row) {
+        CommandRow.Progress progress = row.progress();
+        if (row.isDead() || !DIED.equals(progress.error())) {
+            return false;
+        }
+        RetryPolicy policy = channel.rules().config().policyOf(row.name());
+        return progress.attempts() >= progress.maxAttempts().orElse(policy.maxAttempts());
+    }
+
+    boolean needsProvisionalFailure(Task task) {
+        return task.isSuspect() && ClaimState.of(task).beforeFailure == null;
+    }
+
+    /** Ends the claim's transaction. No answer is sent for the failure while this process lives. */
+    void commitProvisionalFailure(Connection connection, Task task, Claim claim, Decision.Wait failure)
+            throws SQLException {
+        Stamp stamp = Stamper.write(connection, channel.table(), claim, failure, false);
+        // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
+        ClaimState state = ClaimState.of(task);
+        state.revision = OptionalInt.of(stamp.turn());
+        state.beforeFailure = claim.theRow().progress();
+        connection.commit();
+        task.countSuspect();
+    }
+
+    /** For a run that was aborted without a fault of the row. Without a connection, the next claim or {@link #refundAll} removes the failure. */
+    void refundIfConnected(Connection connection, Task task) {
+        try {
+            refund(connection, task);
+        } catch (SQLException lost) {
+            LOG.debug("The provisional failure stays until the next claim: {}", task.record(), lost);
+        }
+    }
+
+    /** For rows that this executor does not claim again. Their next owner finds a higher revision and has them dispatched again. */
+    void refundAll(List<Task> tasks) {
+        List<Task> marked = tasks.stream()
+                .filter(task -> ClaimState.of(task).beforeFailure != null)
+                .toList();
+        if (marked.isEmpty()) {
+            return;
+        }
+        try (Connection connection = channel.pool().getConnection()) {
+            for (Task task : marked) {
+                refund(connection, task);
+            }
+        } catch (SQLException error) {
+            LOG.warn(
+                    "A provisional 'worker died' failure could not be removed; these rows may have lost an attempt: rows={}",
+                    marked.size(),
+                    error);
+        }
+    }
+
+    private void refund(Connection connection, Task task) throws SQLException {
+        ClaimState state = ClaimState.of(task);
+        if (state.beforeFailure != null) {
+            channel.table().acquit(connection, request(task), state.beforeFailure);
+            connection.commit();
+            state.beforeFailure = null;
+        }
+    }
+
+    private static ClaimRequest request(Task task) {
+        ClaimRequest request = task.record().row();
+        return request.at(ClaimState.of(task).revision.orElse(request.turn()));
+    }
+}

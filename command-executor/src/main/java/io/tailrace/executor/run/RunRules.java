@@ -1,0 +1,33 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.CommandRow;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.function.DoubleSupplier;
+
+/**
+ * The settings that decisions about a row depend on.
+ *
+ * @param clock for snoozes
+ * @param jitter uniform in [0, 1)
+ */
+public record RunRules(ExecutorConfig config, RowSecrets secrets, Clock clock, DoubleSupplier jitter) {
+
+    Decisions.Facts facts(Claim claim, int conflicts) {
+        return facts(claim, conflicts, config.handlerTimeout());
+    }
+
+    Decisions.Facts facts(Claim claim, int conflicts, Duration timeout) {
+        CommandRow row = claim.theRow();
+        return new Decisions.Facts(
+                row,
+                config.policyOf(row.name()),
+                timeout,
+                secrets.veil(row),
+                conflicts,
+                clock.instant(),
+                jitter.getAsDouble());
+    }
+}
