@@ -97,7 +97,7 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
 
     /** Dead letters, partitioned by row id. */
     public TopicSpec deadLetters(String x) {
-        return compact(topics.deadLetters(x), config.partitions(), config.maxCarriedBytes())
+        return compact(topics.deadLetters(x), Cleanup.COMPACT_DELAYED, config.partitions(), config.maxCarriedBytes())
                 .growable();
     }
 
@@ -109,12 +109,14 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
 
     /** Positions of the engines. */
     public TopicSpec positions() {
-        return compact(topics.positions(), 1, config.maxMessageBytes()).growable();
+        return compact(topics.positions(), Cleanup.COMPACT, 1, config.maxMessageBytes())
+                .growable();
     }
 
     /** What operators changed. */
     public TopicSpec operations() {
-        return compact(topics.operations(), 1, config.maxMessageBytes()).growable();
+        return compact(topics.operations(), Cleanup.COMPACT, 1, config.maxMessageBytes())
+                .growable();
     }
 
     private List<TopicSpec> of(String x) {
@@ -134,13 +136,13 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
                 maxMessageBytes);
     }
 
-    private TopicSpec compact(String name, int partitions, int maxMessageBytes) {
+    private TopicSpec compact(String name, Cleanup cleanup, int partitions, int maxMessageBytes) {
         return new TopicSpec(
                 name,
                 partitions,
                 config.replication(),
                 config.minInsyncReplicas(),
-                Cleanup.COMPACT,
+                cleanup,
                 TopicSpec.FOREVER,
                 maxMessageBytes);
     }

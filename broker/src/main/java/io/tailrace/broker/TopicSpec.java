@@ -35,12 +35,17 @@ public record TopicSpec(
     /** Kafka's word for "no limit". */
     public static final long FOREVER = -1;
 
+    /** Seven days: the time that routers have to copy a dead letter which another row's letter has replaced. */
+    public static final long COMPACTION_LAG_MS = 604_800_000;
+
     /** What the broker does with old records. */
     public enum Cleanup {
         /** Deletes them when they are older than the retention. */
         DELETE("delete"),
         /** Keeps the last one of each key. */
-        COMPACT("compact");
+        COMPACT("compact"),
+        /** The same after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
+        COMPACT_DELAYED("compact");
 
         private final String policy;
 
@@ -104,6 +109,9 @@ public record TopicSpec(
     public Map<String, String> settingsToCreate() {
         Map<String, String> settings = new TreeMap<>(settings());
         settings.put(TopicConfig.COMPRESSION_TYPE_CONFIG, "producer");
+        if (cleanup == Cleanup.COMPACT_DELAYED) {
+            settings.put(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, Long.toString(COMPACTION_LAG_MS));
+        }
         return settings;
     }
 

@@ -47,25 +47,29 @@ public final class ParkedRows {
     public static TailraceConfig config(
             String namespace, String bootstrapServers, String host, int port, String database, int partitions) {
         Map<String, Object> tree = Map.of(
-                "namespace", namespace,
+                "namespace",
+                namespace,
                 "source",
-                        Map.of(
-                                "host",
-                                host,
-                                "port",
-                                Integer.toString(port),
-                                "database",
-                                database,
-                                "user",
-                                "postgres",
-                                "sslmode",
-                                "disable"),
-                "kafka", Map.of("bootstrap-servers", bootstrapServers),
+                Map.of(
+                        "host",
+                        host,
+                        "port",
+                        Integer.toString(port),
+                        "database",
+                        database,
+                        "user",
+                        "postgres",
+                        "sslmode",
+                        "disable"),
+                "router",
+                Map.of("state-directory", "target/router-state"),
+                "kafka",
+                Map.of("bootstrap-servers", bootstrapServers),
                 "topics",
-                        Map.of(
-                                "partitions", Integer.toString(partitions),
-                                "replication", "1",
-                                "min-insync-replicas", "1"));
+                Map.of(
+                        "partitions", Integer.toString(partitions),
+                        "replication", "1",
+                        "min-insync-replicas", "1"));
         return ConfigReader.read(tree, Map.of(), new Surroundings() {
                     @Override
                     public Optional<String> variable(String name) {

@@ -19,6 +19,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.router.deadletter.DeadLetterGuard;
 import io.tailrace.router.decide.Decider;
 import io.tailrace.router.decide.LiveRoutes;
 import io.tailrace.router.decide.Routes;
@@ -68,8 +69,6 @@ import org.slf4j.LoggerFactory;
 /**
  * The router: raw topics in; destinations, due commands, waiting rows and dead letters out; one Kafka Streams topology. Any number of
  * instances share the partitions of a namespace. Thread-safe.
- *
- * <p>If rows may share an id, wrap an embedded router in {@code io.tailrace.operations.deadletter.DeadLetterGuard}, as {@code tailrace run} does.
  */
 public final class OutboxRouter implements Part {
 
@@ -308,6 +307,7 @@ public final class OutboxRouter implements Part {
         RowRules rules = new RowRules(door, limits, redaction(), letterForm());
         Assembly assembly = new Assembly(topics, config.subscriptionNames(), decider, rules, metrics, clock);
         watch(admin);
+        open(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
         open(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun = topic -> GroupBeginning.of(topic, config.kafka(), topics.operations());
         open(new Trimmer(admin, RouterTopology.trimmed(config), begun, Trimmer.KEPT, clock).start(), Trimmer::close);

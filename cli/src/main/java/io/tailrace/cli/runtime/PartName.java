@@ -9,7 +9,6 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.operations.deadletter.DeadLetterGuard;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;
@@ -30,7 +29,7 @@ public enum PartName {
     Part make(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock) {
         return switch (this) {
             case ENGINE -> PartPerSource.of(config, one -> engine(one, metrics, clock));
-            case ROUTER -> new DeadLetterGuard(new OutboxRouter(config, metrics, clock), config);
+            case ROUTER -> new OutboxRouter(config, metrics, clock);
             case EXECUTOR -> PartPerSource.of(config, one -> executor(one, handlers, metrics, clock));
         };
     }

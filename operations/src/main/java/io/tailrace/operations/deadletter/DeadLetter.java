@@ -1,6 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.CompactedTopic.Live;
+import io.tailrace.broker.LetterIds;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;

@@ -2,6 +2,8 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.CompactedTopic.Live;
+import io.tailrace.broker.LetterIds;
+import io.tailrace.broker.LetterLog;
 import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -4,6 +4,7 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.LetterIds;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.LetterIds;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

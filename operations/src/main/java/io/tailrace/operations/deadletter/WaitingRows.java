@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.LetterIds;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.deadletter.NewerRows.Key;
 import java.nio.ByteBuffer;

@@ -2,6 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.LetterLog;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -12,7 +13,6 @@ import io.tailrace.operations.command.Commands;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.HaltedKeys;
 import io.tailrace.operations.deadletter.Halts;
-import io.tailrace.operations.deadletter.LetterLog;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

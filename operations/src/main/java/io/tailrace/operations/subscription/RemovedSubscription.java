@@ -2,6 +2,7 @@ package io.tailrace.operations.subscription;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.StartRefused;
@@ -29,11 +30,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.utils.Utils;
 
 /**
@@ -87,9 +89,9 @@ public final class RemovedSubscription {
         int partitions;
         try (Admin admin = Clients.admin(config.kafka())) {
             refuseIfRunning(admin);
-            Set<String> existing = Ask.await(admin.listTopics().names());
+
             own = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))
-                    .filter(existing::contains)
+                    .filter(topic -> exists(admin, topic))
                     .toList();
             String retry = topics.retry(Topics.EVENTS);
             partitions = Objects.requireNonNull(
@@ -117,7 +119,25 @@ public final class RemovedSubscription {
         return found;
     }
 
+    /** A listing would omit a topic that ACLs hide. */
+    private boolean exists(Admin admin, String topic) {
+        try {
+            Ask.await(admin.describeTopics(List.of(topic)).allTopicNames());
+            return true;
+        } catch (UnknownTopicOrPartitionException missing) {
+            return false;
+        } catch (TopicAuthorizationException hidden) {
+            String grant = KafkaErrors.grant(config.kafka().bootstrapServers(), "Describe", "--topic " + topic);
+            throw new StartRefused("ACLs hide topic %s, so nothing was deleted. %s".formatted(topic, grant));
+        }
+    }
+
     private void refuseIfRunning(Admin admin) {
+        // The listing omits groups that ACLs hide. Asking for such a group by name fails instead.
+        for (SourceConfig source : config.sources()) {
+            String group = config.namespace().executorGroup(name, source.name());
+            Ask.await(admin.listConsumerGroupOffsets(group).all());
+        }
         String prefix = config.namespace().executorGroup(name, "");
         for (var group : Ask.await(admin.listGroups().all())) {
             boolean isIdle = group.groupState()

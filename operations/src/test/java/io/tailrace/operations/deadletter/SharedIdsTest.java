@@ -5,9 +5,9 @@ import static io.tailrace.contract.name.Topics.EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.TopicKeeper;
-import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
@@ -15,17 +15,24 @@ import io.tailrace.operations.ParkedRows;
 import io.tailrace.operations.Tables;
 import io.tailrace.operations.deadletter.Replay.Order;
 import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.router.OutboxRouter;
+import io.tailrace.router.deadletter.HiddenLetters;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rows that share an id keep a dead letter each. */
@@ -90,16 +97,24 @@ class SharedIdsTest {
     }
 
     @Test
-    void theGuardCopiesHiddenLettersAndTombstonesRemoveOnlyTheirOwn() throws Exception {
+    @Tag("ci")
+    void aRouterCopiesHiddenLettersAndTombstonesRemoveOnlyTheirOwn() throws Exception {
         String topic = config.topicNames().deadLetters(COMMANDS);
         parked.parkAt(COMMANDS, ID, "shop/north", 1, "outdated");
         parked.parkAt(COMMANDS, ID, "shop/north", 2, "north");
         parked.parkAt(COMMANDS, ID, "shop/south", 1, "south");
-        try (Part guard = new DeadLetterGuard(new NoRouter(), config);
+        try (Part router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                 Admin admin = stack.admin()) {
-            guard.start();
-            stack.reader().awaitCount(4, PATIENCE, topic);
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+            // As release 0.1.0 has created it.
+            AlterConfigOp noLag =
+                    new AlterConfigOp(new ConfigEntry("min.compaction.lag.ms", ""), AlterConfigOp.OpType.DELETE);
+            admin.incrementalAlterConfigs(Map.of(resource, List.of(noLag)))
+                    .all()
+                    .get();
+            router.start();
+            stack.reader().awaitCount(4, PATIENCE, topic);
+
             assertThat(admin.describeConfigs(List.of(resource)).all().get().values())
                     .extracting(
                             settings -> settings.get("min.compaction.lag.ms").value())
@@ -182,23 +197,5 @@ class SharedIdsTest {
                 .filter(record -> record.value() != null)
                 .map(record -> Bytes.of(record.value()).utf8())
                 .toList();
-    }
-
-    private static final class NoRouter implements Part {
-        @Override
-        public String name() {
-            return "router";
-        }
-
-        @Override
-        public void start() {}
-
-        @Override
-        public Health health() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -2,6 +2,7 @@ package io.tailrace.operations.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
@@ -14,8 +15,16 @@ import io.tailrace.testkit.TopicReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 
 /** What {@code subscriptions forget} does to tables and topics. */
@@ -63,5 +72,24 @@ class RemovedSubscriptionTest {
                                 "billing")))
                 .extracting(ConsumerRecord::partition)
                 .containsExactlyInAnyOrder(0, 1, 2, 3);
+    }
+
+    @Test
+    void aTopicHiddenByAnAclIsNotTakenForMissing(Stack stack) throws Exception {
+        TailraceConfig config = Tables.on(stack).config;
+        stack.createTopic("events.retry", 1);
+        String dlq = stack.createTopic("billing.dlq", 1);
+        try (Admin admin = stack.admin()) {
+            admin.createAcls(List.of(new AclBinding(
+                            new ResourcePattern(ResourceType.TOPIC, dlq, PatternType.LITERAL),
+                            new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.DENY))))
+                    .all()
+                    .get();
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> !admin.listTopics().names().get().contains(dlq));
+        }
+
+        assertThatThrownBy(() -> new RemovedSubscription(config, "billing").forget(new Order("dry", "operator", true)))
+                .hasMessageContaining("--operation Describe --topic " + dlq);
     }
 }

@@ -14,8 +14,11 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.router.deadletter.DeadLetterGuard;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
@@ -36,6 +39,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 @RealParts
@@ -92,6 +96,22 @@ class MissingRightsTest {
                             () -> hidden.report(admin, kafka(stack), "billing", wanted.literalNames(), Set.of())))
                     .containsOnlyOnce("--operation Read --topic " + names.defaultDestination("sales"))
                     .doesNotContain("stock");
+        }
+    }
+
+    @Test
+    void aHiddenDeadLetterTopicIsNamedOnceAndAMissingOneIsNot(Stack stack, @TempDir Path state) throws Exception {
+        String topic = stack.createTopic("events.dlq", 1);
+        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
+        try (Admin admin = stack.admin();
+                DeadLetterGuard guard = new DeadLetterGuard(Configs.of(
+                        stack.namespace(), stack.bootstrapServers(), 1, routes, RetryPolicy.EVENTS, state))) {
+            deny(admin, topic, AclOperation.DESCRIBE);
+
+            assertThat(logOfTwoRuns(DeadLetterGuard.class, guard::pass))
+                    .containsOnlyOnce("reading " + topic + " failed")
+                    .contains("kafka-acls.sh")
+                    .doesNotContain("commands.dlq failed");
         }
     }
 

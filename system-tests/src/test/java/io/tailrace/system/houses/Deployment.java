@@ -12,7 +12,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.operations.deadletter.DeadLetterGuard;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;
@@ -93,7 +92,7 @@ final class Deployment implements AutoCloseable {
 
     void startRouter() {
         TailraceConfig config = config(RightsPage.ROUTER);
-        start(new DeadLetterGuard(new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC()), config));
+        start(new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC()));
     }
 
     void startExecutor(Handlers handlers) {

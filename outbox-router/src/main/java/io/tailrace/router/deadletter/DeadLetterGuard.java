@@ -1,14 +1,11 @@
-package io.tailrace.operations.deadletter;
+package io.tailrace.router.deadletter;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
-import io.tailrace.contract.Health;
-import io.tailrace.contract.Part;
-import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.OperationFailed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,29 +14,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs beside a router and keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the
- * dead letter topics, and meanwhile copies such letters to keys of their own. To the outside it is the router. Single use.
+ * Keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the dead letter topics, and
+ * meanwhile copies such letters to keys of their own. Has one thread.
  */
-public final class DeadLetterGuard implements Part {
+public final class DeadLetterGuard implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterGuard.class);
-
-    /** How long all routers may be down before a hidden letter is at risk. */
-    private static final long COMPACTION_LAG_MS = Duration.ofDays(7).toMillis();
 
     private static final String LAG = TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG;
 
@@ -53,13 +48,9 @@ public final class DeadLetterGuard implements Part {
     /** About 20 MB of heap. */
     private static final int MAX_LETTERS = 50_000;
 
-    private final Part router;
     private final TailraceConfig config;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(work -> {
-        Thread daemon = new Thread(work, "tailrace-dead-letter-guard");
-        daemon.setDaemon(true);
-        return daemon;
-    });
+    private final Thread thread = new Thread(this::run, "tailrace-dead-letter-guard");
+    private final CountDownLatch closing = new CountDownLatch(1);
 
     /** End offsets up to which partitions have no hidden letter. */
     private final Map<TopicPartition, Long> checked = new HashMap<>();
@@ -67,84 +58,64 @@ public final class DeadLetterGuard implements Part {
     /** Steps whose failure was logged. */
     private final Set<String> failing = new HashSet<>();
 
-    /** Starts and closes the router with itself. */
-    public DeadLetterGuard(Part router, TailraceConfig config) {
-        this.router = router;
+    public DeadLetterGuard(TailraceConfig config) {
         this.config = config;
     }
 
-    @Override
-    public String name() {
-        return router.name();
-    }
-
-    @Override
-    public void start() {
-        router.start();
-        schedule(0);
-    }
-
-    @Override
-    public Health health() {
-        return router.health();
-    }
-
-    @Override
-    public void reload(RouterConfig changed) {
-        router.reload(changed);
+    /** Starts the first pass. */
+    public DeadLetterGuard start() {
+        thread.setDaemon(true);
+        thread.start();
+        return this;
     }
 
     @Override
     public void close() {
-        synchronized (this) {
-            thread.shutdownNow();
-        }
-        router.close();
+        closing.countDown();
+        thread.interrupt();
     }
 
-    private synchronized void schedule(long delayMs) {
-        if (!thread.isShutdown()) {
-            var unused = thread.schedule(this::run, delayMs, TimeUnit.MILLISECONDS);
-        }
+    private boolean isClosed() {
+        return closing.getCount() == 0;
     }
 
     private void run() {
-        long begun = System.nanoTime();
         try {
-            attempt("connecting to Kafka", this::pass);
-        } finally {
-            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-            schedule(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs)));
+            long pauseMs = 0;
+            while (!closing.await(pauseMs, TimeUnit.MILLISECONDS)) {
+                long begun = System.nanoTime();
+                attempt("connecting to Kafka", this::pass);
+                long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+                pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs));
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    private void pass() {
+    /** Checks every topic once. A failure is logged, and does not affect other topics. */
+    public void pass() {
         List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
         channels.addAll(config.subscriptionNames());
         Admin admin = Clients.admin(config.kafka());
         try {
-            Set<String> existing = Ask.await(admin.listTopics().names());
-            for (String x : channels) {
-                String topic = config.topicNames().deadLetters(x);
-                // The router creates a missing topic, or reports it.
-                if (existing.contains(topic)) {
-                    attempt(
-                            "setting %s=%s on %s".formatted(LAG, COMPACTION_LAG_MS, topic),
-                            () -> delayCompaction(admin, topic));
-                    attempt(
-                            "reading " + topic,
-                            () -> ends(admin, topic)
-                                    .forEach((partition, end) -> attempt(
-                                            "copying letters in " + partition, () -> check(x, partition, end))));
-                }
-            }
+            channels.forEach(x -> protect(admin, x, config.topicNames().deadLetters(x)));
         } finally {
             admin.close(Duration.ZERO);
         }
     }
 
+    private void protect(Admin admin, String x, String topic) {
+        attempt(
+                "setting %s=%s on %s".formatted(LAG, TopicSpec.COMPACTION_LAG_MS, topic),
+                () -> delayCompaction(admin, topic));
+        Map<TopicPartition, Long> ends = new HashMap<>();
+        attempt("reading " + topic, () -> ends.putAll(ends(admin, topic)));
+        ends.forEach((partition, end) -> attempt("copying letters in " + partition, () -> check(x, partition, end)));
+    }
+
     private void attempt(String step, Runnable work) {
-        if (thread.isShutdown()) {
+        if (isClosed()) {
             return;
         }
         try {
@@ -152,8 +123,10 @@ public final class DeadLetterGuard implements Part {
             if (failing.remove(step)) {
                 LOG.info("Dead letter guard has succeeded in {}", step);
             }
+        } catch (UnknownTopicOrPartitionException missing) {
+            LOG.debug("A missing topic has no letters to protect: {}", step, missing);
         } catch (RuntimeException failed) {
-            if (!thread.isShutdown() && failing.add(step)) {
+            if (!isClosed() && failing.add(step)) {
                 LOG.warn(
                         "Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}",
                         step,
@@ -168,14 +141,14 @@ public final class DeadLetterGuard implements Part {
                         Ask.await(admin.describeConfigs(List.of(resource)).all())
                                 .get(resource))
                 .get(LAG);
-        if (lag != null && Long.parseLong(lag.value()) >= COMPACTION_LAG_MS) {
+        if (lag != null && Long.parseLong(lag.value()) >= TopicSpec.COMPACTION_LAG_MS) {
             return;
         }
         if (!config.topics().autoCreate()) {
-            throw new OperationFailed("topics.auto-create is false: set it with kafka-configs.sh --alter");
+            throw new KafkaException("topics.auto-create is false: set it with kafka-configs.sh --alter");
         }
-        AlterConfigOp set =
-                new AlterConfigOp(new ConfigEntry(LAG, Long.toString(COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
+        AlterConfigOp set = new AlterConfigOp(
+                new ConfigEntry(LAG, Long.toString(TopicSpec.COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
         Ask.await(admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
     }
 

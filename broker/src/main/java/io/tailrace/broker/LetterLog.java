@@ -1,8 +1,7 @@
-package io.tailrace.operations.deadletter;
+package io.tailrace.broker;
 
-import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.CompactedTopic.Live;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -15,6 +14,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
  * Derives the live dead letters from the records of their topic.
@@ -25,7 +26,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  *   <li>Any other tombstone removes the last record of its key.
  * </ul>
  *
- * <p>A live letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so {@link HiddenLetters} copies it.
+ * <p>A live letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so the router copies it.
  * Used by one thread.
  *
  * @param <T> what is kept in memory of a letter
@@ -44,7 +45,7 @@ public final class LetterLog<T> {
     private final Map<String, String> last = new HashMap<>();
 
     /** @param keep returns empty for letters that are not needed; these take no memory */
-    LetterLog(String x, Function<Live, Optional<T>> keep) {
+    public LetterLog(String x, Function<Live, Optional<T>> keep) {
         this.x = x;
         this.keep = keep;
     }
@@ -56,7 +57,21 @@ public final class LetterLog<T> {
         return log;
     }
 
-    void add(ConsumerRecord<byte[], byte[]> record) {
+    /**
+     * A producer that removes or copies letters. All of one topic share a transactional id, so each fences those before it. Close it
+     * without a timeout: a fenced producer waits for an answer that cannot come.
+     */
+    public static KafkaProducer<byte[], byte[]> writer(TailraceConfig config, String x) {
+        int maxRequestBytes = config.topics().maxRequestBytes();
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId(x));
+        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
+        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxRequestBytes);
+        settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxRequestBytes));
+        return Clients.producer(settings);
+    }
+
+    public void add(ConsumerRecord<byte[], byte[]> record) {
         if (record.key() == null) {
             return;
         }
@@ -81,11 +96,11 @@ public final class LetterLog<T> {
         }
     }
 
-    int size() {
+    public int size() {
         return letters.size();
     }
 
-    /** The live letters, each combined with its {@link DeadLetter#key()}. */
+    /** The live letters, each combined with the record key that its tombstone needs. */
     public <R> List<R> live(BiFunction<T, String, R> withKey) {
         return letters.entrySet().stream()
                 .map(each -> withKey.apply(
@@ -94,7 +109,7 @@ public final class LetterLog<T> {
                 .toList();
     }
 
-    List<T> hidden() {
+    public List<T> hidden() {
         return letters.entrySet().stream()
                 .filter(this::isHidden)
                 .map(each -> each.getValue().kept())
@@ -102,7 +117,7 @@ public final class LetterLog<T> {
     }
 
     /** Keys of copies whose letter the router has since removed or written again, under the row id. */
-    List<String> obsoleteCopies() {
+    public List<String> obsoleteCopies() {
         return last.keySet().stream()
                 .filter(key -> key.equals(last.get(key)) && !isStoredUnder(key, key))
                 .toList();

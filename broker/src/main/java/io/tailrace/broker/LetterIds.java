@@ -1,4 +1,4 @@
-package io.tailrace.operations.deadletter;
+package io.tailrace.broker;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Letter ids, {@code <row id>~<16 hex digits>}: they tell apart the dead letters of rows that share an id. The format is stored in topics. */
-final class LetterIds {
+public final class LetterIds {
 
     private static final int DIGITS = 16;
 
@@ -27,25 +27,25 @@ final class LetterIds {
 
     private LetterIds() {}
 
-    static String of(String x, String rowId, Headers headers) {
+    public static String of(String x, String rowId, Headers headers) {
         String identity = (x.equals(Topics.COMMANDS) ? OF_COMMAND : OF_EVENT)
                 .stream().map(name -> headers.text(name).orElse("")).collect(Collectors.joining("\n"));
         return rowId + "~" + sha256(identity).substring(0, DIGITS);
     }
 
     /** The headers by which a tombstone names its letter. */
-    static Headers identity(Headers letter) {
+    public static Headers identity(Headers letter) {
         Headers.Builder identity = Headers.builder();
         OF_EVENT.forEach(name -> identity.put(name, letter.text(name).orElse("")));
         return identity.build();
     }
 
     /** The row id in a record key, which is a row id or a letter id. */
-    static String rowId(String key) {
+    public static String rowId(String key) {
         return LETTER_ID.matcher(key).matches() ? key.substring(0, key.length() - DIGITS - 1) : key;
     }
 
-    static String sha256(String text) {
+    public static String sha256(String text) {
         try {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-256")
