@@ -773,7 +773,7 @@
       </properties>
     </profile>
 
-    <!-- -Phouses: only the matrix of docs/run/houses.md; -Dhouses=rds,pooled selects rows -->
+    <!-- -Phouses: only the matrix of docs/proof.md; -Dhouses=rds,pooled selects rows -->
     <profile>
       <id>houses</id>
       <properties>

@@ -36,7 +36,7 @@
       <artifactId>test-kit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Samples in the guide are compiled. -->
+    <!-- Samples in the manual are compiled. -->
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>testing</artifactId>

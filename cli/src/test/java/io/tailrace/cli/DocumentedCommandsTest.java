@@ -1,22 +1,35 @@
 package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** Every command that the documents and the compose file show is one that this command line understands. Nothing is run. */
+/** Parses every command that the manual and the compose file show, and runs the examples on real servers. */
+@RealParts
 class DocumentedCommandsTest {
 
     private static final Path TOP = top();
@@ -28,6 +41,86 @@ class DocumentedCommandsTest {
     private static final Pattern INLINE = Pattern.compile("`(?:\\./)?tailrace ([a-z][^`<…|]*)`");
 
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\"([^\"]*)\"|(\\S+)");
+
+    private static final Pattern SQL = Pattern.compile("(?ms)^```sql\n(.*?)^```");
+
+    /** These verbs start servers or run until they are stopped. */
+    private static final Pattern LONG_RUNNING = Pattern.compile("(run|dev|demo|prove)\\b");
+
+    private static final CommandLine PARSER = Tailrace.commandLine();
+
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    @TempDir
+    Path directory;
+
+    /** The tests of the server setups run the page of rights, because it creates roles for the whole server. */
+    @Test
+    void everySqlExampleRuns(Stack stack) throws Exception {
+        run(stack, "db migrate --grant-to shop_app --partition-outbox");
+        String publication = value(stack, "SELECT quote_ident(pubname) FROM pg_publication");
+        String columns = value(
+                stack, "SELECT array_to_string(attnames, ',') FROM pg_publication_tables WHERE tablename = 'outbox'");
+        for (Path page : documents()) {
+            if (page.endsWith("rights.md")) {
+                continue;
+            }
+            for (String sql : examples(SQL, page)) {
+                stack.execute(sql.replace("shop_app", "postgres")
+                        .replace("<publication>", publication)
+                        .replace("<columns>", columns)
+                        .replace("<start>", "MINVALUE")
+                        .replace("<end>", "'2999-01-01'"));
+                if (sql.contains("DROP VIEW")) {
+                    run(stack, "db migrate --grant-to shop_app");
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void everyCommandExampleSucceeds(Stack stack) throws Exception {
+        run(stack, "db migrate");
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (id, command_name, run_at)
+                VALUES ('0190b7a0-0000-7000-8000-000000000001', 'send-reminder', '2999-01-01');
+                INSERT INTO tailrace.outbox (id, event_name) VALUES ('0190b7a0-0000-7000-8000-000000000002', 'invalid');
+                INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')
+                """);
+        List<String> commands = new ArrayList<>();
+        for (Path page : documents()) {
+            commands.addAll(examples(LINE, page));
+        }
+        commands.removeIf(command -> LONG_RUNNING.matcher(command).lookingAt());
+        List<String> recoveries = commands.stream()
+                .filter(command -> command.startsWith("engine recover"))
+                .toList();
+        commands.removeAll(recoveries);
+        try (ChildJvm parts = ChildJvm.of(Tailrace.class)
+                .heap("512m")
+                .arguments("run", "--config", config(stack))
+                .start()) {
+            await().atMost(PATIENCE)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() -> stack.topics().contains(stack.namespace() + ".events.sales"));
+            stack.reader().awaitCount(1, PATIENCE, stack.namespace() + ".events.sales");
+            stack.reader().awaitCount(1, PATIENCE, stack.namespace() + ".events.dlq");
+            for (String command : commands) {
+                run(stack, command);
+            }
+            parts.terminate();
+            parts.awaitExit(PATIENCE);
+        }
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(
+                        () -> stack.execute(
+                                "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = current_database()"));
+        for (String command : recoveries) {
+            run(stack, command);
+        }
+    }
 
     @Test
     void everyCommandInTheDocumentsIsUnderstood() throws IOException {
@@ -67,9 +160,54 @@ class DocumentedCommandsTest {
         assertThat(Files.readString(TOP.resolve("Dockerfile"))).contains("\"" + Tailrace.class.getName() + "\"");
     }
 
+    private void run(Stack stack, String command) throws IOException {
+        List<String> line = words(command.replace("shop_app", "postgres"));
+        line.addAll(List.of("--config", config(stack)));
+        var ran = CommandLines.tailrace(line.toArray(String[]::new));
+        assertThat(ran.exit()).as("%s%n%s%s", command, ran.out(), ran.err()).isZero();
+    }
+
+    private String config(Stack stack) throws IOException {
+        Path file = directory.resolve("tailrace.yml");
+        if (!Files.exists(file)) {
+            Files.writeString(file, """
+                    namespace: %s
+                    source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
+                    kafka: {bootstrap-servers: "%s"}
+                    topics: {partitions: 1, replication: 1, min-insync-replicas: 1}
+                    engine: {heartbeat-interval: 500ms}
+                    router: {state-directory: "%s"}
+                    subscriptions: {billing: {events: ["sales.*"]}}
+                    http: {enabled: false}
+                    """.formatted(
+                            stack.namespace(),
+                            stack.postgres().port(),
+                            stack.database(),
+                            stack.bootstrapServers(),
+                            directory.resolve("state")));
+        }
+        return file.toString();
+    }
+
+    private static String value(Stack stack, String query) throws SQLException {
+        try (Connection connection = stack.connect();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(query)) {
+            assertThat(row.next()).as(query).isTrue();
+            return row.getString(1);
+        }
+    }
+
+    private static List<String> examples(Pattern pattern, Path page) throws IOException {
+        return pattern.matcher(Files.readString(page))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+    }
+
     private static Optional<String> problem(List<String> words) {
         try {
-            Tailrace.commandLine().parseArgs(words.toArray(String[]::new));
+            PARSER.parseArgs(words.toArray(String[]::new));
             return Optional.empty();
         } catch (ParameterException notUnderstood) {
             return Optional.of(String.valueOf(notUnderstood.getMessage()));
@@ -98,7 +236,7 @@ class DocumentedCommandsTest {
         List<Path> documents = new ArrayList<>(List.of(TOP.resolve("README.md"), TOP.resolve("CHANGELOG.md")));
         for (String directory : List.of("docs", "connect-config", "deploy")) {
             try (Stream<Path> files = Files.walk(TOP.resolve(directory))) {
-                files.filter(file -> file.toString().endsWith(".md")).forEach(documents::add);
+                files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(documents::add);
             }
         }
         return documents;

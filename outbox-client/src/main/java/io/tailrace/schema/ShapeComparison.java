@@ -91,7 +91,7 @@ final class ShapeComparison {
                     + (preset.equals("none") ? "" : " DEFAULT " + preset);
         } else {
             fix = alter(aspect) + "ALTER COLUMN " + column + " TYPE " + wanted + " USING " + column + "::" + wanted
-                    + " /* if it is published, see \"Changes to the tables\" in docs/operations.md */";
+                    + " /* if it is published, see docs/run/tables.md */";
         }
         add(aspect, "column " + aspect.name(), wanted, orAbsent(there), fix);
     }

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.ConfigReference;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.Surroundings;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,9 +14,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,10 +34,19 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the documents say, as far as a machine can tell: links, configuration, the lists that have to be complete. */
+/** Checks the manual's links, names, length, configuration and Java samples. */
 class DocumentsTest {
 
-    private static final Pattern LINK = Pattern.compile("]\\(([^)#]+)(#[^)]*)?\\)");
+    private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]*))?\\)");
+
+    private static final Pattern PAGE = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(?:#([\\w-]+))?");
+
+    private static final Pattern DECISION_NUMBER = Pattern.compile("[Dd]ecisions? \\d{4}");
+
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
+
+    private static final Pattern METRIC =
+            Pattern.compile("\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket)?\\b");
 
     private static final Pattern JAVA = Pattern.compile("(?ms)^```java\n(.*?)^```");
 
@@ -58,9 +68,8 @@ class DocumentsTest {
     void everyLinkLeadsSomewhere() throws IOException {
         for (Path document : documents()) {
             for (MatchResult link : matches(LINK, document)) {
-                assertThat(document.resolveSibling(link.group(1)))
-                        .as("link in %s", document)
-                        .exists();
+                assertTarget(
+                        document, link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1)), link);
             }
         }
     }
@@ -101,28 +110,83 @@ class DocumentsTest {
     }
 
     @Test
-    void theReferenceIsWhatTheProgramPrints() throws IOException {
-        assertThat(RepositoryFiles.path("docs/reference/configuration.md"))
-                .as("write it anew: ./tailrace config reference > docs/reference/configuration.md")
-                .hasContent(ConfigReference.markdown());
+    void everyPageIsLinked() throws IOException {
+        Set<Path> linked = new HashSet<>();
+        for (Path document : documents()) {
+            matches(LINK, document)
+                    .forEach(link ->
+                            linked.add(document.resolveSibling(link.group(1)).normalize()));
+        }
+        assertThat(linked).containsAll(files("docs", ".*\\.md"));
+    }
+
+    @Test
+    void codeRefersToExistingPagesByPath() throws IOException {
+        for (Path file : files("", ".*\\.(java|sql|xml|ya?ml|sh|properties)|tailrace|run|Dockerfile")) {
+            String text = Files.readString(file);
+            if (text.contains("docs/") || text.contains("ecision")) {
+                assertThat(DECISION_NUMBER.matcher(text).find())
+                        .as("%s cites a decision by number; give its path", file)
+                        .isFalse();
+                for (MatchResult page : matches(PAGE, file)) {
+                    assertTarget(file, RepositoryFiles.path(page.group(1)), page);
+                }
+            }
+        }
+    }
+
+    @Test
+    void theManualStaysShort() throws IOException {
+        long total = words(RepositoryFiles.path("README.md"));
+        assertThat(total).as("words of the README").isLessThan(600);
+        for (Path page : files("docs", ".*\\.md")) {
+            total += words(page);
+        }
+        assertThat(total).as("words of the manual").isLessThan(20_000);
+        for (Path decision : files("docs/decisions", ".*\\.md")) {
+            assertThat(words(decision)).as("words of %s", decision).isLessThanOrEqualTo(250);
+        }
+    }
+
+    @Test
+    void pagesAndAlertsNameExistingMetrics() throws IOException {
+        String reference = Files.readString(RepositoryFiles.path("docs/reference/metrics.md"));
+        assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
+                .isNotEmpty();
+        for (Path file : files("", ".*\\.md|alerts\\.yml")) {
+            assertThat(matches(METRIC, file))
+                    .map(metric -> "`" + metric.group(1) + "`")
+                    .as("metrics in %s", file)
+                    .allMatch(reference::contains);
+        }
     }
 
     @Test
     void everyReasonOfADeadLetterIsExplained() throws IOException {
-        String operations = Files.readString(RepositoryFiles.path("docs/operations.md"));
+        String page = Files.readString(RepositoryFiles.path("docs/run/dead-letters.md"));
 
         assertThat(Arrays.stream(Reason.values()).map(Reason::text))
-                .allSatisfy(reason -> assertThat(operations).contains("`" + reason + "`"));
+                .allSatisfy(reason -> assertThat(page).contains("`" + reason + "`"));
     }
 
-    @Test
-    void everyHeaderThatAConsumerSeesIsExplained() throws IOException {
-        String guide = Files.readString(RepositoryFiles.path("docs/guide.md"));
+    private static void assertTarget(Path from, Path target, MatchResult link) throws IOException {
+        assertThat(target).as("%s in %s", link.group(), from).exists();
+        if (link.group(2) != null) {
+            assertThat(matches(HEADING, target))
+                    .map(heading -> heading.group(1)
+                            .toLowerCase(Locale.ROOT)
+                            .replaceAll("[^\\w -]", "")
+                            .replace(' ', '-'))
+                    .as("%s in %s", link.group(), from)
+                    .contains(link.group(2));
+        }
+    }
 
-        assertThat(Arrays.stream(HeaderName.values())
-                        .filter(HeaderName::keptAtDestination)
-                        .map(HeaderName::key))
-                .allSatisfy(header -> assertThat(guide).contains("`" + header + "`"));
+    /** Counts the tokens that contain a letter or digit. */
+    private static long words(Path page) throws IOException {
+        return Stream.of(Files.readString(page).split("\\s+"))
+                .filter(token -> token.chars().anyMatch(Character::isLetterOrDigit))
+                .count();
     }
 
     /** What the compiler has against a sample: a class, or statements that are given a data source. */
@@ -154,13 +218,23 @@ class DocumentsTest {
     }
 
     private static List<Path> documents() throws IOException {
-        List<Path> documents = new ArrayList<>(List.of(RepositoryFiles.path("README.md")));
-        for (String directory : List.of("docs", "connect-config", "deploy")) {
-            try (Stream<Path> files = Files.walk(RepositoryFiles.path(directory))) {
-                files.filter(file -> file.toString().endsWith(".md")).forEach(documents::add);
+        return files("", ".*\\.md");
+    }
+
+    /** Finds files by name below a directory, without entering build output or hidden data directories. */
+    private static List<Path> files(String directory, String names) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (Stream<Path> entries = Files.list(RepositoryFiles.path(directory))) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (Files.isRegularFile(entry) && name.matches(names)) {
+                    found.add(entry);
+                } else if (Files.isDirectory(entry) && !name.matches("target|\\.(?!ci$).*")) {
+                    found.addAll(files(entry.toString(), names));
+                }
             }
         }
-        return documents;
+        return found;
     }
 
     private static List<MatchResult> matches(Pattern pattern, Path document) throws IOException {

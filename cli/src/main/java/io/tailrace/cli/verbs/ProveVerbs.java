@@ -243,7 +243,7 @@ public final class ProveVerbs extends Verb.Group {
                     "Run Tailrace on other server versions, with least rights, poolers and TLS. Needs a checkout.")
     static final class ProveSetups extends Verb {
 
-        @Parameters(paramLabel = "<house>", description = "Setups of docs/run/houses.md (default: all).")
+        @Parameters(paramLabel = "<house>", description = "Setups of docs/proof.md (default: all).")
         private List<String> houses = List.of();
 
         @Override

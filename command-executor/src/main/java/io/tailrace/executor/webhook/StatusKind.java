@@ -1,6 +1,6 @@
 package io.tailrace.executor.webhook;
 
-/** What an HTTP status means for a command. The guide has the same table. */
+/** What an HTTP status means for a command. docs/use/external.md has the same table. */
 enum StatusKind {
     /** The command is done. */
     ACCEPTED,

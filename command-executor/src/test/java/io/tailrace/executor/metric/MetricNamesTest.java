@@ -6,14 +6,14 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
 import io.tailrace.executor.metric.ExecutorMetrics.StepBack;
-import io.tailrace.testkit.GuideMetrics;
+import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The executor's metrics and the table in the operations guide, name by name. */
+/** The executor's metrics and the table in the reference, name by name. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_executor_[a-z_]+";
@@ -53,7 +53,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void theGuideNamesExactlyTheMetricsThatThereAre() throws Exception {
+    void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
         metrics.running(() -> 0);
@@ -72,11 +72,8 @@ class MetricNamesTest {
         metrics.scrubbed(0);
         metrics.scrubRefused();
         new FastPathMetrics(registry, "shop", "billing").dispatched(Outcome.COMPLETED);
-        Set<String> there = GuideMetrics.of(registry);
-        GuideMetrics guide = GuideMetrics.named(NAMES);
 
-        assertThat(guide.inTables()).as("the table").isEqualTo(there);
-        assertThat(guide.everywhere()).as("everywhere").isEqualTo(there);
-        ReleasedSurface.of("metrics", NAMES).holds(GuideMetrics.withLabels(registry));
+        MetricsReference.assertListed("Executor", registry);
+        ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));
     }
 }

@@ -4,26 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.testkit.GuideMetrics;
+import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The upkeep's metrics and the table in the operations guide, name by name. */
+/** The upkeep's metrics and the table in the reference, name by name. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_upkeep_[a-z_]+";
 
     @Test
-    void theGuideNamesExactlyTheMetricsThatThereAre() throws Exception {
+    void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", List.of("events"), () -> true);
         metrics.purged("outbox", 0);
-        GuideMetrics guide = GuideMetrics.named(NAMES);
 
-        assertThat(guide.inTables()).as("the table").isEqualTo(GuideMetrics.of(registry));
-        assertThat(guide.everywhere()).as("everywhere").isEqualTo(GuideMetrics.of(registry));
-        ReleasedSurface.of("metrics", NAMES).holds(GuideMetrics.withLabels(registry));
+        MetricsReference.assertListed("Upkeep", registry);
+        ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));
     }
 
     /** Prometheus renames a scraped label {@code job}. */

@@ -5,16 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.testkit.GuideMetrics;
+import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The router's metrics and the table in the operations guide, name by name. */
+/** The router's metrics and the table in the reference, name by name. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_(?:router|dead|pending|oldest)_[a-z_]+";
@@ -23,19 +22,16 @@ class MetricNamesTest {
     private final MutableClock clock = MutableClock.at(Instant.parse("2026-01-01T00:00:00Z"));
 
     @Test
-    void theGuideNamesExactlyTheMetricsThatThereAre() throws Exception {
+    void theReferenceListsEveryMetric() throws Exception {
         var router = new RouterMetrics(registry, clock);
         var letters = new LiveLetters(registry, clock, "events");
         var pending = new PendingRows(registry, clock, Map.of("shop/shop", "shop"));
         assertThat(new Object[] {router, letters, pending}).doesNotContainNull();
         router.topicsDown(Map.of("shop.events.dlq", "missing"));
-        Set<String> there = GuideMetrics.of(registry);
-        GuideMetrics guide = GuideMetrics.named(NAMES);
 
-        assertThat(guide.inTables()).as("the table").isEqualTo(there);
-        assertThat(guide.everywhere()).as("everywhere").isEqualTo(there);
-        ReleasedSurface.of("metrics", NAMES).holds(GuideMetrics.withLabels(registry));
-        assertThat(GuideMetrics.meters(registry))
+        MetricsReference.assertListed("Router", registry);
+        ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));
+        assertThat(MetricsReference.meters(registry))
                 .allSatisfy(
                         id -> assertThat(id.getDescription()).as(id.getName()).isNotBlank());
     }

@@ -13,11 +13,15 @@ final class Verbs {
 
     private Verbs() {}
 
-    static Set<String> lines() throws ReflectiveOperationException {
+    static CommandLine root() throws ReflectiveOperationException {
         Class<?> program = Class.forName("io.tailrace.cli.Tailrace");
         Method commandLine = program.getDeclaredMethod("commandLine");
         commandLine.setAccessible(true);
-        CommandLine root = (CommandLine) commandLine.invoke(null);
+        return (CommandLine) commandLine.invoke(null);
+    }
+
+    static Set<String> lines() throws ReflectiveOperationException {
+        CommandLine root = root();
         Set<String> lines = new TreeSet<>();
         root.getCommandSpec().usageMessage().exitCodeList().keySet().forEach(code -> lines.add("exit code: " + code));
         add(lines, "tailrace", root);

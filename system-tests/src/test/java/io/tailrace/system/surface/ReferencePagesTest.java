@@ -1,0 +1,108 @@
+package io.tailrace.system.surface;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.ConfigReference;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.ReferencePage;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/** Prints the reference pages from the code. Each part's own tests print its metrics. */
+@RealParts
+class ReferencePagesTest {
+
+    private static final List<String> PUBLIC_FUNCTIONS = List.of(
+            "emit",
+            "schedule_command",
+            "cancel_command",
+            "reschedule_command",
+            "run_command_now",
+            "replace_command",
+            "requeue_command",
+            "skip_command",
+            "pause_commands",
+            "resume_commands",
+            "pause_events",
+            "resume_events");
+
+    private static final String PARAMETERS = """
+            SELECT string_agg(format(CASE WHEN parameter_default IS NULL THEN '`%s %s`' ELSE '[`%s %s`]' END,
+                                     parameter_name, p.udt_name), ', ' ORDER BY ordinal_position)
+            FROM information_schema.routines JOIN information_schema.parameters p USING (specific_schema, specific_name)
+            WHERE routine_schema = 'tailrace' AND routine_name = ? AND parameter_mode = 'IN'
+            GROUP BY specific_name ORDER BY count(*) DESC
+            """;
+
+    @Test
+    void configuration() throws Exception {
+        new ReferencePage("configuration")
+                .assertText(ConfigReference.markdown()
+                        .replaceFirst(
+                                "(## sources\\[]\n\n)(\\|.*\n)+",
+                                "$1This list replaces `source`. Each element has the same keys.\n"));
+    }
+
+    @Test
+    void commandLine() throws Exception {
+        List<List<String>> rows = leaves(Verbs.root())
+                .map(CommandLine::getCommandSpec)
+                .map(verb -> List.of(
+                        "`" + verb.qualifiedName().replaceFirst("^\\S+ ", "") + "`",
+                        String.join(" ", verb.usageMessage().description())
+                                .split("(?<=\\.)\\s", 2)[0]
+                                .strip()))
+                .toList();
+        new ReferencePage("cli").assertTable("Verbs", List.of("verb", "purpose"), rows);
+    }
+
+    @Test
+    void headers() throws Exception {
+        ReferencePage page = new ReferencePage("headers");
+        List<List<String>> rows = Stream.of(HeaderName.values())
+                .filter(HeaderName::keptAtDestination)
+                .map(header -> List.of("`" + header.key() + "`", page.description(header.key())))
+                .toList();
+        page.assertTable("At destinations", List.of("header", "value"), rows);
+    }
+
+    @Test
+    void sqlFunctions(Stack stack) throws Exception {
+        ReferencePage page = new ReferencePage("sql");
+        List<List<String>> rows = new ArrayList<>();
+        try (Connection connection = stack.connect();
+                PreparedStatement query = connection.prepareStatement(PARAMETERS)) {
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace("manual"), "shop"));
+            for (String function : PUBLIC_FUNCTIONS) {
+                query.setString(1, function);
+                try (ResultSet found = query.executeQuery()) {
+                    assertThat(found.next()).as(function).isTrue();
+                    rows.add(List.of("`" + function + "`", found.getString(1), page.description(function)));
+                }
+            }
+        }
+        page.assertTable("Functions", List.of("function", "parameters", "effect"), rows);
+    }
+
+    private static Stream<CommandLine> leaves(CommandLine verb) {
+        return verb.getSubcommands().isEmpty()
+                ? Stream.of(verb)
+                : verb.getSubcommands().values().stream()
+                        .distinct()
+                        .filter(child -> !child.getCommandName().equals("help"))
+                        .flatMap(ReferencePagesTest::leaves);
+    }
+}
