@@ -1,85 +1,95 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.StartRefused;
-import java.util.ArrayList;
-import java.util.HashMap;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.Collection;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * Verifies topics, and accepts empty partitions that were added to a raw topic. Kafka cannot remove them, and the engine does not write to
- * them. Stateless.
+ * Verifies Tailrace's own topics and accepts added partitions, which {@link KeyPartitions} keeps empty. A lowered {@code topics.partitions}
+ * looks the same but would move keys, so the router stores the count in the operations topic. Stateless.
  *
  * @param admin the caller's
- * @param bootstrapServers for the commands in messages
  */
-public record AddedPartitions(Admin admin, String bootstrapServers, TopicKeeper keeper, TopicCatalog catalog) {
+public record AddedPartitions(Admin admin, TailraceConfig config) {
 
-    /**
-     * Creates and verifies topics as {@link TopicKeeper} does.
-     *
-     * @param madeByOthers verified if they exist
-     * @param changelogs of the router; Kafka Streams requires as many partitions of them as its largest input has
-     */
-    public void ensure(List<TopicSpec> specs, List<TopicSpec> madeByOthers, List<TopicSpec> changelogs) {
-        Map<String, Integer> raised = new HashMap<>();
-        keeper.find(List.of(catalog.rawEvents(), catalog.rawCommands())).forEach((topic, found) -> {
-            if (found.partitions() > catalog.config().partitions()) {
-                raised.put(topic, found.partitions());
+    private static final String COUNT = "partition-count";
+
+    /** As {@link TopicKeeper#ensure(Collection, Collection)}. */
+    public void ensure(TopicKeeper keeper, List<TopicSpec> specs, List<TopicSpec> madeByOthers) {
+        List<TopicSpec> keyed = Stream.concat(specs.stream(), madeByOthers.stream())
+                .filter(spec -> !spec.mayGrow())
+                .toList();
+        Map<String, TopicSpec.Found> found = keeper.find(keyed);
+        IntSummaryStatistics counts =
+                found.values().stream().mapToInt(TopicSpec.Found::partitions).summaryStatistics();
+        int configured = config.topics().partitions();
+        if (counts.getMax() > configured) {
+            int original = originalCount(counts.getMin()).orElse(configured);
+            if (original != configured) {
+                throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
+                                + " Another count breaks the order of keys. Set topics.partitions to %2$d")
+                        .formatted(configured, original));
             }
-        });
-        if (raised.isEmpty()) {
-            keeper.ensure(
-                    specs,
-                    Stream.concat(madeByOthers.stream(), changelogs.stream()).toList());
-            return;
+            requireEmpty(found.keySet());
         }
-        // A topic that is not raw shows whether topics.partitions was lowered instead, which would move keys.
-        keeper.ensure(List.of(), List.of(catalog.commands()));
-        UnaryOperator<TopicSpec> asRaised =
-                spec -> spec.withPartitions(raised.getOrDefault(spec.name(), spec.partitions()));
         keeper.ensure(
-                specs.stream().map(asRaised).toList(),
-                madeByOthers.stream().map(asRaised).toList());
-        raised.forEach(this::requireEmpty);
-        ensureChangelogs(
-                changelogs, raised.values().stream().max(Integer::compare).orElseThrow());
+                specs.stream().map(TopicSpec::growable).toList(),
+                madeByOthers.stream().map(TopicSpec::growable).toList());
     }
 
-    private void requireEmpty(String topic, int partitions) {
-        int used = catalog.config().partitions();
-        Map<TopicPartition, OffsetSpec> added = new HashMap<>();
-        for (int partition = used; partition < partitions; partition++) {
-            added.put(new TopicPartition(topic, partition), OffsetSpec.latest());
-        }
-        if (Ask.await(admin.listOffsets(added).all()).values().stream().anyMatch(end -> end.offset() > 0)) {
-            throw new StartRefused(("topic %s: partitions must be %d, is %d, and the additional ones were written to."
-                            + " If topics.partitions was lowered, set it back. Otherwise stop engines and routers, delete the topic, and publish"
-                            + " its unread rows again: tailrace engine recover --from-table --since <when the router stopped>")
-                    .formatted(topic, used, partitions));
+    /** Stores the count. The router calls this after it has verified its topics. */
+    public void storeCount() {
+        int count = config.topics().partitions();
+        if (!storedCount(config).equals(Optional.of(count))) {
+            new OperationsTopic(config).write("", Map.of(COUNT, Integer.toString(count)));
         }
     }
 
-    private void ensureChangelogs(List<TopicSpec> changelogs, int partitions) {
-        List<String> problems = new ArrayList<>();
-        keeper.find(changelogs).forEach((topic, found) -> {
-            if (found.partitions() < partitions) {
-                problems.add(
-                        ("topic %1$s needs %2$d partitions, because partitions were added to a raw topic. Keep topics.partitions,"
-                                        + " and run: kafka-topics.sh --bootstrap-server %3$s --alter --topic %1$s --partitions %2$d")
-                                .formatted(topic, partitions, bootstrapServers));
-            }
-        });
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems);
+    static Optional<Integer> storedCount(TailraceConfig config) {
+        try {
+            return new OperationsTopic(config).value(COUNT).map(Integer::valueOf);
+        } catch (UnknownTopicOrPartitionException notCreatedYet) {
+            return Optional.empty();
         }
-        keeper.ensure(
-                List.of(),
-                changelogs.stream().map(spec -> spec.withPartitions(partitions)).toList());
+    }
+
+    /** Release 0.1.0 stored no count; the smallest topic stands for it. Empty for an engine with the least rights. */
+    private Optional<Integer> originalCount(int smallest) {
+        List<String> commands = List.of(config.topicNames().commands());
+        try {
+            return storedCount(config)
+                    .or(() -> Ask.existing(admin, commands).values().stream()
+                            .map(topic -> Math.min(smallest, topic.partitions().size()))
+                            .findAny());
+        } catch (TopicAuthorizationException denied) {
+            return Optional.empty();
+        }
+    }
+
+    /** @throws StartRefused if an added partition was written to */
+    void requireEmpty(Collection<String> topics) {
+        int used = config.topics().partitions();
+        List<TopicPartition> added = Ask.partitions(admin, topics).stream()
+                .filter(each -> each.partition() >= used)
+                .toList();
+        Map<TopicPartition, Long> ends = Ask.offsets(admin, added, OffsetSpec.latest());
+        ends.values().removeIf(end -> end == 0);
+        if (!ends.isEmpty()) {
+            throw new StartRefused(("partitions %s hold records that are not read, because topics.partitions is %d."
+                            + " If it was lowered, set it back. Otherwise release 0.1.0 or another program wrote them:"
+                            + " stop all parts and delete those topics. For a raw topic, publish its unread rows again:"
+                            + " tailrace engine recover --from-table --since <time of the oldest unread row>")
+                    .formatted(ends.keySet(), used));
+        }
     }
 }

@@ -1,14 +1,31 @@
 package io.tailrace.broker;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** Waits for answers of the admin client and acknowledgements of a producer, whose errors come wrapped. */
+/** Blocking calls to Kafka that throw the unwrapped {@link KafkaException}. */
 public final class Ask {
 
     /** The clients have timeouts of their own; this one guards against a client that forgets. */
@@ -30,6 +47,66 @@ public final class Ask {
             throw new TimeoutException("no answer within " + PATIENCE.toSeconds() + " s", late);
         } catch (InterruptedException interrupted) {
             throw new InterruptException(interrupted);
+        }
+    }
+
+    /** Describes those of the topics that exist. */
+    public static Map<String, TopicDescription> existing(Admin admin, Collection<String> topics) {
+        Map<String, TopicDescription> found = new HashMap<>();
+        admin.describeTopics(Set.copyOf(topics))
+                .topicNameValues()
+                .forEach((name, answer) -> unlessMissing(answer).ifPresent(topic -> found.put(name, topic)));
+        return found;
+    }
+
+    /** A numeric setting of a topic; empty if the topic is missing or the cluster does not report the setting. */
+    public static Optional<Long> setting(Admin admin, String topic, String name) {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        return unlessMissing(admin.describeConfigs(List.of(resource)).all())
+                .map(all -> all.get(resource))
+                .map(config -> config.get(name))
+                .map(ConfigEntry::value)
+                .map(Long::valueOf);
+    }
+
+    /** All partitions of topics that must exist. */
+    public static List<TopicPartition> partitions(Admin admin, Collection<String> topics) {
+        List<TopicPartition> all = new ArrayList<>();
+        for (TopicDescription topic :
+                await(admin.describeTopics(topics).allTopicNames()).values()) {
+            topic.partitions().forEach(each -> all.add(new TopicPartition(topic.name(), each.partition())));
+        }
+        return all;
+    }
+
+    /** Lists offsets. The latest is the high watermark, so it includes open transactions. */
+    public static Map<TopicPartition, Long> offsets(
+            Admin admin, Collection<TopicPartition> partitions, OffsetSpec which) {
+        Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+        partitions.forEach(partition -> wanted.put(partition, which));
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        await(admin.listOffsets(wanted).all()).forEach((partition, found) -> offsets.put(partition, found.offset()));
+        return offsets;
+    }
+
+    /** The committed offsets of a group. */
+    public static Map<TopicPartition, OffsetAndMetadata> committed(Admin admin, String group) {
+        return committed(admin, group, new ListConsumerGroupOffsetsOptions());
+    }
+
+    static Map<TopicPartition, OffsetAndMetadata> committed(
+            Admin admin, String group, ListConsumerGroupOffsetsOptions options) {
+        var committed = new HashMap<>(
+                await(admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata()));
+        committed.values().removeIf(Objects::isNull);
+        return committed;
+    }
+
+    private static <T> Optional<T> unlessMissing(Future<T> answer) {
+        try {
+            return Optional.of(await(answer));
+        } catch (UnknownTopicOrPartitionException missing) {
+            return Optional.empty();
         }
     }
 }

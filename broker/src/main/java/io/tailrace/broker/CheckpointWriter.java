@@ -7,48 +7,42 @@ import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.utils.KafkaThread;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
-/** Writes {@link OffsetCheckpoint}s: for a part's own groups when it stops, and periodically for groups whose members were killed. Thread-safe. */
+/** Writes {@link OffsetCheckpoint}s: periodically for all groups, and for a part's own groups when it stops. Thread-safe. */
 public final class CheckpointWriter implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointWriter.class);
 
-    private static final long INTERVAL_SECONDS = 30;
+    /** Every start reads the checkpoints that compaction has not removed yet, so they are rare. */
+    private static final Duration INTERVAL = Duration.ofMinutes(10);
+
     private static final long STOP_TIMEOUT_MS = 5_000;
 
-    private final CountDownLatch closing = new CountDownLatch(1);
-    private final Thread thread;
+    private final PeriodicTask task;
 
-    /** Starts to watch the groups of the router and of the executors. */
+    /** Starts the task. It also reports records in added partitions, which no group reads. */
     public CheckpointWriter(TailraceConfig config) {
         List<OffsetCheckpoint> groups = new ArrayList<>(ofExecutors(config));
         groups.add(new OffsetCheckpoint(config, config.namespace().routerApplicationId()));
-        thread = start(() -> {
-            try {
-                while (!closing.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-                    withAdmin(config, Level.DEBUG, admin -> groups.forEach(group -> saveIfAllowed(group, admin)));
-                }
-            } catch (InterruptedException closed) {
-                Thread.currentThread().interrupt();
+        List<String> keyed = new TopicCatalog(config.topicNames(), config.topics())
+                .router(config.subscriptionNames()).stream()
+                        .filter(spec -> !spec.mayGrow())
+                        .map(TopicSpec::name)
+                        .toList();
+        task = new PeriodicTask("offset checkpoints", INTERVAL, INTERVAL, () -> {
+            save(config, groups);
+            try (Admin admin = Clients.admin(config.kafka())) {
+                new AddedPartitions(admin, config).requireEmpty(keyed);
+            } catch (StartRefused unread) {
+                LOG.error("Rows are not delivered: {}", unread.getMessage());
             }
         });
-    }
-
-    private static void saveIfAllowed(OffsetCheckpoint group, Admin admin) {
-        try {
-            group.saveIfEmpty(admin);
-        } catch (AuthorizationException denied) {
-            LOG.debug("No right to checkpoint the group of another part", denied);
-        }
     }
 
     /** The groups for commands, subscriptions and scrubbing of each source. */
@@ -65,10 +59,16 @@ public final class CheckpointWriter implements AutoCloseable {
         return groups.stream().map(group -> new OffsetCheckpoint(config, group)).toList();
     }
 
-    /** Saves the groups that have no running member left. Call it after this process's members have stopped. Takes 5 s at most. */
+    /** Saves the groups after this process's members have stopped. Takes 5 s at most. */
     public static void afterStop(TailraceConfig config, List<OffsetCheckpoint> groups) {
-        Thread writer = start(
-                () -> withAdmin(config, Level.INFO, admin -> groups.forEach(group -> group.saveAfterStop(admin))));
+        Thread writer = KafkaThread.daemon("tailrace-offset-checkpoints", () -> {
+            try {
+                save(config, groups);
+            } catch (KafkaException | StartRefused failed) {
+                LOG.info("Offsets are not copied, the previous checkpoint stays: {}", failed.toString());
+            }
+        });
+        writer.start();
         try {
             writer.join(STOP_TIMEOUT_MS);
         } catch (InterruptedException interrupted) {
@@ -77,32 +77,23 @@ public final class CheckpointWriter implements AutoCloseable {
         writer.interrupt();
     }
 
-    private static void withAdmin(TailraceConfig config, Level level, Consumer<Admin> work) {
+    private static void save(TailraceConfig config, List<OffsetCheckpoint> groups) {
+        Admin admin = Clients.admin(config.kafka());
         try {
-            Admin admin = Clients.admin(config.kafka());
-            try {
-                work.accept(admin);
-            } finally {
-                admin.close(Duration.ZERO);
+            for (OffsetCheckpoint group : groups) {
+                try {
+                    group.save(admin);
+                } catch (AuthorizationException denied) {
+                    LOG.debug("No right to checkpoint group {}", group.group(), denied);
+                }
             }
-        } catch (KafkaException | StartRefused failed) {
-            LOG.atLevel(level)
-                    .log(
-                            "No checkpoint of the offsets is written; Kafka keeps them for offsets.retention.minutes: {}",
-                            failed.toString());
+        } finally {
+            admin.close(Duration.ZERO);
         }
-    }
-
-    private static Thread start(Runnable work) {
-        Thread thread = new Thread(work, "tailrace-offset-checkpoints");
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
     }
 
     @Override
     public void close() {
-        closing.countDown();
-        thread.interrupt();
+        task.close();
     }
 }

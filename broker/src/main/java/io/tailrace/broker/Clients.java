@@ -10,7 +10,9 @@ import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsResult;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
@@ -40,9 +42,9 @@ public final class Clients {
         return make(own, Admin::create);
     }
 
-    /** An admin client for Kafka Streams. It creates changelogs without the settings that the cluster refuses. */
+    /** An admin client for Kafka Streams. It creates changelogs without the settings that the cluster refuses, and hides added partitions. */
     @SuppressWarnings("unchecked") // the first parameter of createTopics
-    public static Admin streamsAdmin(Map<String, Object> settings) {
+    public static Admin streamsAdmin(Map<String, Object> settings, int partitions) {
         Admin admin = admin(settings);
         return (Admin) Proxy.newProxyInstance(
                 Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
@@ -51,11 +53,21 @@ public final class Clients {
                                 .create((Collection<NewTopic>) arguments[0]);
                     }
                     try {
-                        return method.invoke(admin, arguments);
+                        Object result = method.invoke(admin, arguments);
+                        return result instanceof DescribeTopicsResult topics ? limited(topics, partitions) : result;
                     } catch (InvocationTargetException failed) {
                         throw failed.getTargetException();
                     }
                 });
+    }
+
+    private static DescribeTopicsResult limited(DescribeTopicsResult topics, int partitions) {
+        var limited = new HashMap<>(topics.topicNameValues());
+        limited.replaceAll((name, answer) -> answer.thenApply(topic -> new TopicDescription(
+                name,
+                topic.isInternal(),
+                topic.partitions().stream().limit(partitions).toList())));
+        return new DescribeTopicsResult(null, limited) {};
     }
 
     /** A producer with settings that started from {@link ClientSettings#producer}. */

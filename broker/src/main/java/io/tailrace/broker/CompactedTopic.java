@@ -6,7 +6,6 @@ import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,17 +15,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * A compacted topic, read to its end: the last committed record of each key, tombstones gone. Stateless, any thread.
@@ -37,8 +29,6 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * have ended before (after {@code initTransactions()} they have).
  */
 public final class CompactedTopic {
-
-    private static final Duration POLL = Duration.ofMillis(200);
 
     /** How many offsets before the end a key is looked for first. An engine writes its position every few seconds. */
     private static final long FIRST_REACH = 2_000;
@@ -97,14 +87,11 @@ public final class CompactedTopic {
 
     /** Passes on every committed record of some partitions, including tombstones and records that compaction has not removed yet. */
     public void scan(IntPredicate wanted, Duration patience, Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
-            List<TopicPartition> partitions = partitions(consumer).stream()
+        try (TopicScan scan = new TopicScan(kafka, Map.of())) {
+            List<TopicPartition> partitions = scan.partitions(topic).stream()
                     .filter(partition -> wanted.test(partition.partition()))
                     .toList();
-            Map<TopicPartition, Long> ends = highWatermarks(partitions);
-            consumer.assign(partitions);
-            consumer.seekToBeginning(partitions);
-            readTo(consumer, ends, patience, reader);
+            scan.read(scan.firsts(partitions), highWatermarks(partitions), patience, reader);
         }
     }
 
@@ -113,20 +100,12 @@ public final class CompactedTopic {
      * with Kafka's defaults it holds up to a gigabyte of old records.
      */
     public Optional<Live> read(Bytes key, Duration patience) {
-        try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
-            List<TopicPartition> partitions = partitions(consumer);
-            Map<TopicPartition, Long> ends = highWatermarks(partitions);
-            Map<TopicPartition, Long> begins = consumer.beginningOffsets(partitions);
-            consumer.assign(partitions);
+        try (TopicScan scan = new TopicScan(kafka, Map.of())) {
+            Map<TopicPartition, Long> ends = highWatermarks(scan.partitions(topic));
             for (long reach = FIRST_REACH; ; reach *= FURTHER) {
-                Map<TopicPartition, Long> from = new HashMap<>();
-                for (TopicPartition partition : partitions) {
-                    long begin = begins.getOrDefault(partition, 0L);
-                    from.put(partition, Math.max(begin, ends.getOrDefault(partition, begin) - reach));
-                }
-                from.forEach(consumer::seek);
+                Map<TopicPartition, Long> from = scan.before(ends, reach);
                 List<ConsumerRecord<byte[], byte[]>> last = new ArrayList<>(1);
-                readTo(consumer, ends, patience, record -> {
+                scan.read(from, ends, patience, record -> {
                     if (record.key() != null && key.equals(Bytes.of(record.key()))) {
                         last.clear();
                         last.add(record);
@@ -136,68 +115,16 @@ public final class CompactedTopic {
                     // A tombstone is an answer too: what stands before it is gone.
                     return last.get(0).value() == null ? Optional.empty() : Optional.of(Live.of(last.get(0)));
                 }
-                if (from.equals(begins)) {
+                if (from.equals(scan.firsts(ends.keySet()))) {
                     return Optional.empty();
                 }
             }
         }
     }
 
-    private KafkaConsumer<byte[], byte[]> consumer() {
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.remove("group.id");
-        // The consumer asks for more while it hands out what it has, and does not close before that is answered.
-        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-        return Clients.consumer(settings);
-    }
-
-    private List<TopicPartition> partitions(KafkaConsumer<byte[], byte[]> consumer) {
-        List<PartitionInfo> found = consumer.partitionsFor(topic);
-        if (found == null || found.isEmpty()) {
-            throw new UnknownTopicOrPartitionException("topic " + topic + " is missing");
-        }
-        return found.stream()
-                .map(info -> new TopicPartition(info.topic(), info.partition()))
-                .toList();
-    }
-
     private Map<TopicPartition, Long> highWatermarks(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-        partitions.forEach(partition -> latest.put(partition, OffsetSpec.latest()));
-        Map<TopicPartition, Long> ends = new HashMap<>();
         try (Admin admin = Clients.admin(kafka)) {
-            ListOffsetsOptions uncommittedToo = new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED);
-            Ask.await(admin.listOffsets(latest, uncommittedToo).all())
-                    .forEach((partition, info) -> ends.put(partition, info.offset()));
-        }
-        return ends;
-    }
-
-    private static void readTo(
-            KafkaConsumer<byte[], byte[]> consumer,
-            Map<TopicPartition, Long> ends,
-            Duration patience,
-            Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        while (true) {
-            // A position also passes records that were aborted and markers, which poll does not return.
-            Optional<TopicPartition> behind = ends.entrySet().stream()
-                    .filter(end -> consumer.position(end.getKey()) < end.getValue())
-                    .map(Map.Entry::getKey)
-                    .findAny();
-            if (behind.isEmpty()) {
-                return;
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw new TimeoutException(
-                        "%s was not read to its end at offset %s, nothing has come for %s s: a transaction is open there"
-                                .formatted(behind.get(), ends.get(behind.get()), patience.toSeconds()));
-            }
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-            records.forEach(reader);
-            if (!records.isEmpty()) {
-                deadline = System.nanoTime() + patience.toNanos();
-            }
+            return Ask.offsets(admin, partitions, OffsetSpec.latest());
         }
     }
 

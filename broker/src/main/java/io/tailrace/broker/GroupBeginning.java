@@ -2,26 +2,27 @@ package io.tailrace.broker;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +46,17 @@ import org.slf4j.LoggerFactory;
  * <p>Several members may start for the first time at once. One that comes late may write {@code beginning} over the {@code begun} of
  * one that already reads: so an offset that is there and in range is never replaced, and the broker lets nobody alter the offsets of a
  * group that has members; the late one finds nothing to alter when it tries again.
+ *
+ * @param admin the caller's
+ * @param committing commits first offsets; while the group has members, only a member may
+ * @param transactional whether all records of the topics are written in transactions
  */
-public final class GroupBeginning {
+public record GroupBeginning(
+        Admin admin,
+        TailraceConfig config,
+        String group,
+        Consumer<Map<TopicPartition, OffsetAndMetadata>> committing,
+        boolean transactional) {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupBeginning.class);
 
@@ -56,93 +66,60 @@ public final class GroupBeginning {
     /** Begins the keys; group and topic follow, each after a slash, which neither may hold. */
     private static final String REMEMBERED = "begun/";
 
-    private final Admin admin;
-    private final KafkaConfig kafka;
-    private final String operationsTopic;
-    private final String group;
-    private final Consumer<Map<TopicPartition, OffsetAndMetadata>> committing;
+    /** Of the router, with a margin for clock skew. */
+    private static final Duration LONGEST_TRANSACTION = Duration.ofMinutes(1);
 
-    /** Whether every row in the topics was written in a transaction. */
-    private final boolean transactional;
-
-    /**
-     * For one group.
-     *
-     * @param admin the caller's
-     * @param operationsTopic which remembers
-     */
-    public GroupBeginning(Admin admin, KafkaConfig kafka, String operationsTopic, String group) {
+    /** For a group without members. */
+    public GroupBeginning(Admin admin, TailraceConfig config, String group) {
         this(
                 admin,
-                kafka,
-                operationsTopic,
+                config,
                 group,
                 offsets -> Ask.await(
-                        admin.alterConsumerGroupOffsets(group, offsets).all()));
+                        admin.alterConsumerGroupOffsets(group, offsets).all()),
+                false);
     }
 
-    /**
-     * For a group that has members while it begins with a topic: only they may commit for it.
-     *
-     * @param committing by which one of them does, and returns when it is done
-     */
-    public GroupBeginning(
-            Admin admin,
-            KafkaConfig kafka,
-            String operationsTopic,
-            String group,
-            Consumer<Map<TopicPartition, OffsetAndMetadata>> committing) {
-        this(admin, kafka, operationsTopic, group, committing, false);
-    }
-
-    private GroupBeginning(
-            Admin admin,
-            KafkaConfig kafka,
-            String operationsTopic,
-            String group,
-            Consumer<Map<TopicPartition, OffsetAndMetadata>> committing,
-            boolean transactional) {
-        this.admin = admin;
-        this.kafka = kafka;
-        this.operationsTopic = operationsTopic;
-        this.group = group;
-        this.committing = committing;
-        this.transactional = transactional;
-    }
-
-    /**
-     * The same for topics whose rows are all written in transactions, if they are: a group may then stand before a marker that
-     * retention has deleted. Its reader has to {@link #passMarkers}.
-     */
+    /** The same for topics that are written in transactions: the group may stand at a marker that retention has deleted. */
     public GroupBeginning inTransactions(boolean areAll) {
-        return new GroupBeginning(admin, kafka, operationsTopic, group, committing, areAll);
+        return new GroupBeginning(admin, config, group, committing, areAll);
+    }
+
+    /** Whether a reader can go on at the next offsets, because only transaction markers were deleted at these. */
+    public boolean areDeletedMarkers(Map<TopicPartition, Long> positions) {
+        return standing(positions.keySet(), each -> Optional.ofNullable(positions.get(each))).stream()
+                .allMatch(this::isAtDeletedMarker);
     }
 
     /**
-     * Moves a reader on where only the marker of a transaction is gone.
-     *
-     * @param gone what the reader's poll has thrown, of topics whose rows are all written in transactions
-     * @return the new positions; empty when records are gone unread, and nothing was moved
+     * Whether the one deleted offset was a marker. If it was a record, the rest of its transaction follows: the marker, or a record
+     * that is as old as the retention. A deletion by size or by hand in the middle of a transaction cannot be recognized.
      */
-    public static Map<TopicPartition, Long> passMarkers(
-            KafkaConsumer<?, ?> reader, OffsetOutOfRangeException gone, Duration timeout) {
-        Map<TopicPartition, Long> stood = gone.offsetOutOfRangePartitions();
-        Map<TopicPartition, Long> earliest = reader.beginningOffsets(stood.keySet(), timeout);
-        if (!stood.entrySet().stream()
-                .allMatch(each -> isBeforeMarker(each.getValue(), earliest.getOrDefault(each.getKey(), 0L)))) {
-            return Map.of();
+    private boolean isAtDeletedMarker(Standing standing) {
+        TopicPartition partition = standing.partition();
+        long first = standing.earliest();
+        if (!transactional || !standing.offset().equals(Optional.of(first - 1))) {
+            return false;
         }
-        LOG.warn("Retention deleted unread offsets {}: transaction markers, unless this group lagged that far", stood);
-        earliest.forEach(reader::seek);
-        return earliest;
+        if (first == standing.latest()) {
+            return true;
+        }
+        long expiredBefore = retention(partition.topic())
+                .map(millis -> System.currentTimeMillis() - millis + LONGEST_TRANSACTION.toMillis())
+                .orElse(0L);
+        List<ConsumerRecord<byte[], byte[]>> next = new ArrayList<>();
+        try (TopicScan scan = TopicScan.uncommitted(config.kafka())) {
+            scan.read(Map.of(partition, first), Map.of(partition, first + 1), OperationsTopic.PATIENCE, next::add);
+        }
+        return next.stream().anyMatch(record -> record.offset() == first && record.timestamp() > expiredBefore);
     }
 
-    /**
-     * The last record of a transaction is followed by its marker, which has an offset too. One deleted offset is taken for that marker.
-     * This is certain in an empty partition. Otherwise a segment may have ended within a transaction.
-     */
-    private static boolean isBeforeMarker(long offset, long earliest) {
-        return offset + 1 == earliest;
+    private Optional<Long> retention(String topic) {
+        try {
+            return Ask.setting(admin, topic, TopicConfig.RETENTION_MS_CONFIG).filter(millis -> millis >= 0);
+        } catch (TopicAuthorizationException outsideTheNamespace) {
+            return Optional.empty();
+        }
     }
 
     /** Those of some topics in which the group stands at records that are still there, or behind the last one. */
@@ -184,9 +161,9 @@ public final class GroupBeginning {
 
     private boolean isInRange(Standing standing) {
         return standing.offset()
-                .filter(at -> at <= standing.latest()
-                        && (at >= standing.earliest() || (transactional && isBeforeMarker(at, standing.earliest()))))
-                .isPresent();
+                        .filter(at -> at >= standing.earliest() && at <= standing.latest())
+                        .isPresent()
+                || isAtDeletedMarker(standing);
     }
 
     /**
@@ -201,15 +178,6 @@ public final class GroupBeginning {
     }
 
     /**
-     * The same, where a topic that the group has not begun with may be begun behind the records that it holds.
-     *
-     * @param atTheEnd whether those are passed over, rather than read first
-     */
-    public List<TopicPartition> ensure(List<String> topics, boolean atTheEnd) {
-        return ensure(topics, atTheEnd ? OffsetSpec.latest() : OffsetSpec.earliest());
-    }
-
-    /**
      * The same, where a topic that the group has not begun with is begun at any record.
      *
      * @param first record to read; if there is none, the next one that comes
@@ -218,7 +186,7 @@ public final class GroupBeginning {
         // In this order: whoever has begun since the first look has committed what the second one finds.
         Map<String, String> memory = remembered();
         if (!memory.isEmpty()) {
-            checkpoint().restore(admin);
+            new OffsetCheckpoint(config, group).restore(admin);
         }
         Map<TopicPartition, OffsetAndMetadata> committed = committed();
         List<String> fresh = new ArrayList<>();
@@ -233,6 +201,11 @@ public final class GroupBeginning {
         verify(standing(begun, committed));
         List<TopicPartition> incomplete = begin(fresh, committed, first);
         remember(begun.stream().filter(topic -> !memory.containsKey(topic)).toList(), BEGUN);
+        try {
+            new OffsetCheckpoint(config, group).saveAtStart(admin);
+        } catch (TopicAuthorizationException denied) {
+            LOG.warn("Offsets of group {} are not copied and can expire{}", group, KafkaErrors.advice(denied));
+        }
         return incomplete;
     }
 
@@ -246,13 +219,15 @@ public final class GroupBeginning {
                 .filter(each -> !isInRange(each))
                 .toList();
         Map<TopicPartition, OffsetAndMetadata> first = new HashMap<>();
+        long toRead = 0;
         if (!without.isEmpty()) {
             Map<TopicPartition, Long> found =
-                    offsets(without.stream().map(Standing::partition).toList(), wanted);
+                    Ask.offsets(admin, without.stream().map(Standing::partition).toList(), wanted);
             for (Standing each : without) {
                 // Negative: no record is so young.
                 long at = found.getOrDefault(each.partition(), -1L);
                 first.put(each.partition(), new OffsetAndMetadata(at < 0 ? each.latest() : at));
+                toRead += at < 0 ? 0 : Math.max(0, each.latest() - at);
             }
             committing.accept(first);
         }
@@ -263,13 +238,7 @@ public final class GroupBeginning {
                 atTheEarliest ? "at the earliest records" : "behind the earliest records",
                 group,
                 topics,
-                without.stream()
-                        .mapToLong(each -> Math.max(
-                                0,
-                                each.latest()
-                                        - Objects.requireNonNull(first.get(each.partition()))
-                                                .offset()))
-                        .sum());
+                toRead);
         return first.entrySet().stream()
                 .filter(each -> atTheEarliest && each.getValue().offset() > 0)
                 .map(Map.Entry::getKey)
@@ -293,13 +262,14 @@ public final class GroupBeginning {
 
     /** One command for all topics of the group, so that the next start is not refused for another topic. */
     private String allLost() {
-        String topics = new TopicKeeper(admin, kafka.bootstrapServers(), false)
-                .ids(remembered().keySet()).keySet().stream().sorted().collect(Collectors.joining(" --topic "));
+        String topics = String.join(
+                " --topic ",
+                new TreeSet<>(Ask.existing(admin, remembered().keySet()).keySet()));
         return ("group %s has begun but has no offsets: they expired (offsets.retention.minutes) or were deleted, and no checkpoint"
-                        + " was written after its last member ended. Stop its members and read all retained records again, including those already"
+                        + " can restore them. Stop its members and read all retained records again, including those already"
                         + " processed: kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-earliest --execute"
                         + " (to repeat fewer, replace --to-earliest by --to-datetime with a time before the oldest unprocessed record)")
-                .formatted(group, kafka.bootstrapServers(), group, topics);
+                .formatted(group, config.kafka().bootstrapServers(), group, topics);
     }
 
     private String gap(Standing standing, long at) {
@@ -329,60 +299,41 @@ public final class GroupBeginning {
     private String goOnAt(TopicPartition partition, long from) {
         return ("kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s:%s --reset-offsets --to-offset %s"
                         + " --execute")
-                .formatted(kafka.bootstrapServers(), group, partition.topic(), partition.partition(), from);
+                .formatted(config.kafka().bootstrapServers(), group, partition.topic(), partition.partition(), from);
     }
 
     private List<Standing> standing(List<String> topics, Map<TopicPartition, OffsetAndMetadata> committed) {
-        if (topics.isEmpty()) {
-            return List.of();
-        }
-        List<TopicPartition> partitions = partitions(topics);
-        Map<TopicPartition, Long> earliest = offsets(partitions, OffsetSpec.earliest());
-        Map<TopicPartition, Long> latest = offsets(partitions, OffsetSpec.latest());
+        return standing(
+                Ask.partitions(admin, topics).stream()
+                        .filter(new KeyPartitions(config)::isUsed)
+                        .toList(),
+                each -> Optional.ofNullable(committed.get(each)).map(OffsetAndMetadata::offset));
+    }
+
+    private List<Standing> standing(
+            Collection<TopicPartition> partitions, Function<TopicPartition, Optional<Long>> position) {
+        Map<TopicPartition, Long> earliest = Ask.offsets(admin, partitions, OffsetSpec.earliest());
+        Map<TopicPartition, Long> latest = Ask.offsets(admin, partitions, OffsetSpec.latest());
         return partitions.stream()
                 .map(partition -> new Standing(
                         partition,
-                        Optional.ofNullable(committed.get(partition)).map(OffsetAndMetadata::offset),
+                        position.apply(partition),
                         earliest.getOrDefault(partition, 0L),
                         latest.getOrDefault(partition, 0L)))
                 .toList();
     }
 
-    private List<TopicPartition> partitions(List<String> topics) {
-        List<TopicPartition> partitions = new ArrayList<>();
-        for (TopicDescription topic :
-                Ask.await(admin.describeTopics(topics).allTopicNames()).values()) {
-            topic.partitions().forEach(each -> partitions.add(new TopicPartition(topic.name(), each.partition())));
-        }
-        return partitions;
-    }
-
-    private Map<TopicPartition, Long> offsets(List<TopicPartition> partitions, OffsetSpec which) {
-        Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
-        partitions.forEach(partition -> wanted.put(partition, which));
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (Map.Entry<TopicPartition, ListOffsetsResultInfo> found :
-                Ask.await(admin.listOffsets(wanted).all()).entrySet()) {
-            offsets.put(found.getKey(), found.getValue().offset());
-        }
-        return offsets;
-    }
-
     /** The offsets that the group has now. */
     public Map<TopicPartition, OffsetAndMetadata> committed() {
-        return checkpoint().committed(admin, false);
-    }
-
-    private OffsetCheckpoint checkpoint() {
-        return new OffsetCheckpoint(new OperationsTopic(kafka, operationsTopic), group);
+        return Ask.committed(admin, group);
     }
 
     private Map<String, String> remembered() {
-        return new OperationsTopic(kafka, operationsTopic).read(REMEMBERED + group + "/");
+        return new OperationsTopic(config).read(REMEMBERED + group + "/");
     }
 
     private void remember(List<String> topics, String state) {
-        new OperationsTopic(kafka, operationsTopic)
+        new OperationsTopic(config)
                 .write(
                         REMEMBERED + group + "/",
                         topics.stream().collect(Collectors.toMap(topic -> topic, topic -> state)));

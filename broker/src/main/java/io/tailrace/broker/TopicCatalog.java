@@ -136,7 +136,7 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
                 maxMessageBytes);
     }
 
-    private TopicSpec compact(String name, Cleanup cleanup, int partitions, int maxMessageBytes) {
+    TopicSpec compact(String name, Cleanup cleanup, int partitions, int maxMessageBytes) {
         return new TopicSpec(
                 name,
                 partitions,

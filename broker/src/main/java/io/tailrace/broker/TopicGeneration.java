@@ -1,8 +1,6 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.record.Bytes;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,9 +17,6 @@ public final class TopicGeneration {
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicGeneration.class);
 
-    /** For open transactions on the operations topic to end. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     private TopicGeneration() {}
 
     /**
@@ -30,10 +25,8 @@ public final class TopicGeneration {
      * @throws org.apache.kafka.common.KafkaException when the cluster cannot be asked
      */
     public static int of(String topic, Admin admin, KafkaConfig kafka, String operationsTopic) {
-        Bytes key = Bytes.utf8("generation/" + topic);
-        Optional<String[]> stored = new CompactedTopic(kafka, operationsTopic)
-                .read(key, PATIENCE)
-                .map(live -> live.value().utf8().split(" ", -1));
+        OperationsTopic operations = new OperationsTopic(kafka, operationsTopic);
+        Optional<String[]> stored = operations.value("generation/" + topic).map(text -> text.split(" ", -1));
         String id = Objects.requireNonNull(
                         Ask.await(admin.describeTopics(List.of(topic)).allTopicNames())
                                 .get(topic))
@@ -48,7 +41,7 @@ public final class TopicGeneration {
             generation++;
             LOG.warn("Topic was deleted and created again: topic={} generation={}", topic, generation);
         }
-        new OperationsTopic(kafka, operationsTopic).write("generation/", Map.of(topic, generation + " " + id));
+        operations.write("generation/", Map.of(topic, generation + " " + id));
         return generation;
     }
 }

@@ -119,16 +119,11 @@ public final class TopicKeeper {
                         setting));
     }
 
-    /** The ids that the cluster gave to topics, by name: one that was deleted and made again has another. What is missing has none. */
+    /** The ids of those topics that exist, by name. A topic that was deleted and created again has a new id. */
     public Map<String, String> ids(Collection<String> names) {
         Map<String, String> ids = new HashMap<>();
-        admin.describeTopics(names).topicNameValues().forEach((name, answer) -> {
-            try {
-                ids.put(name, Ask.await(answer).topicId().toString());
-            } catch (UnknownTopicOrPartitionException missing) {
-                LOG.debug("Topic {} is missing", name, missing);
-            }
-        });
+        Ask.existing(admin, names)
+                .forEach((name, topic) -> ids.put(name, topic.topicId().toString()));
         return ids;
     }
 

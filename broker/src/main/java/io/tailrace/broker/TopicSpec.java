@@ -93,11 +93,6 @@ public record TopicSpec(
                 name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, true);
     }
 
-    /** The same with another partition count. */
-    TopicSpec withPartitions(int count) {
-        return new TopicSpec(name, count, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes);
-    }
-
     NewTopic toCreate() {
         return new NewTopic(name, partitions, (short) replication).configs(settingsToCreate());
     }

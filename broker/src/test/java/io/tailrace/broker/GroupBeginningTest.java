@@ -5,11 +5,24 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.EngineConfig;
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -146,12 +159,37 @@ class GroupBeginningTest {
         assertThatThrownBy(this::ensure)
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("up to 1 records, 2 to 2");
-        GroupBeginning inTransactions = new GroupBeginning(admin, kafka, operations, group).inTransactions(true);
+        GroupBeginning inTransactions = new GroupBeginning(admin, config(), group).inTransactions(true);
         assertThat(inTransactions.ensure(List.of(zero.topic()))).isEmpty();
         trimmedTo(4);
         assertThatThrownBy(() -> inTransactions.ensure(List.of(zero.topic())))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("up to 2 records, 2 to 3");
+    }
+
+    @Test
+    void aDeletedRecordIsNotTakenForAMarker() {
+        ensure();
+        Map<String, Object> settings = ClientSettings.producer(kafka);
+        settings.put("transactional.id", group);
+        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(settings)) {
+            producer.initTransactions();
+            // Offset 5 is followed by its marker, offset 7 by a record as old as the retention.
+            long expired = System.currentTimeMillis() - Duration.ofDays(7).toMillis();
+            for (int records = 1; records <= 2; records++) {
+                producer.beginTransaction();
+                for (int n = 0; n < records; n++) {
+                    Ask.await(producer.send(new ProducerRecord<>(zero.topic(), 0, expired, null, new byte[1])));
+                }
+                producer.commitTransaction();
+            }
+        }
+        GroupBeginning beginning = new GroupBeginning(admin, config(), group).inTransactions(true);
+        for (long unread : List.of(5L, 7L)) {
+            standsAt(zero, unread);
+            trimmedTo(unread + 1);
+            assertThatThrownBy(() -> beginning.ensure(List.of(zero.topic()))).hasMessageContaining("up to 1 records");
+        }
     }
 
     @Test
@@ -187,17 +225,29 @@ class GroupBeginningTest {
     }
 
     @Test
-    void checkpointIsRestoredUnlessAMemberJoinedAfterIt() {
+    void anOlderCheckpointIsRestoredAndKeepsFinishedRows() {
         ensure();
-        OffsetCheckpoint checkpoint = new OffsetCheckpoint(new OperationsTopic(kafka, operations), group);
-        checkpoint.joined("first");
+        OffsetCheckpoint checkpoint = new OffsetCheckpoint(config(), group);
+        standsAt(zero, 3);
+        checkpoint.save(admin);
+        ensure();
         standsAt(zero, 4);
-        checkpoint.saveIfEmpty(admin);
+        assertThat(checkpoint.needsFinishedRows(admin)).isFalse();
         Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
-        ensure();
-        assertThat(offsets()).containsOnly(Map.entry(zero, 4L), Map.entry(one, 0L));
+        assertThat(checkpoint.needsFinishedRows(admin)).isTrue();
 
-        checkpoint.joined("second");
+        ensure();
+
+        assertThat(offsets()).containsOnly(Map.entry(zero, 3L), Map.entry(one, 0L));
+        assertThat(checkpoint.needsFinishedRows(admin)).isTrue();
+        standsAt(zero, 5);
+        assertThat(checkpoint.needsFinishedRows(admin)).isFalse();
+    }
+
+    @Test
+    void aRouterWithoutJournalIsNotRestored() {
+        group = config().namespace().routerApplicationId();
+        ensure();
         Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
         assertThatThrownBy(this::ensure)
                 .isInstanceOf(StartRefused.class)
@@ -208,7 +258,7 @@ class GroupBeginningTest {
     }
 
     private List<TopicPartition> ensure() {
-        return new GroupBeginning(admin, kafka, operations, group).ensure(List.of(zero.topic()));
+        return new GroupBeginning(admin, config(), group).ensure(List.of(zero.topic()));
     }
 
     private Map<TopicPartition, Long> offsets() {
@@ -244,5 +294,31 @@ class GroupBeginningTest {
                 .read(key(), Duration.ofSeconds(30))
                 .map(live -> live.value().utf8())
                 .orElse("nothing");
+    }
+
+    private TailraceConfig config() {
+        return new TailraceConfig(
+                new Namespace(stack.namespace()),
+                new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
+                kafka,
+                new TopicsConfig(2, 1, 1, true, 1 << 20, Duration.ofDays(14)),
+                new EngineConfig(
+                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5)),
+                new RouterConfig(
+                        new RoutesConfig(RoutesConfig.Default.NONE, List.of()),
+                        RetryPolicy.EVENTS,
+                        RouterConfig.Guarantee.EXACTLY_ONCE,
+                        Duration.ofMillis(20),
+                        1,
+                        Path.of("unused"),
+                        "test"),
+                new ExecutorConfig(
+                        1,
+                        RetryPolicy.COMMANDS,
+                        Map.of(),
+                        Duration.ofSeconds(60),
+                        ExecutorConfig.MissingHandler.DEAD,
+                        Duration.ofSeconds(10)),
+                new HttpConfig(false, "127.0.0.1", 0));
     }
 }

@@ -206,8 +206,7 @@ final class EngineRun {
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_MS);
         try (Admin admin = Clients.admin(settings)) {
             TopicKeeper keeper = new TopicKeeper(admin, config.kafka().bootstrapServers(), make);
-            new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)
-                    .ensure(catalog.engine(), List.of(), List.of());
+            new AddedPartitions(admin, config).ensure(keeper, catalog.engine(), List.of());
             return keeper.ids(
                     List.of(catalog.rawEvents().name(), catalog.rawCommands().name()));
         }

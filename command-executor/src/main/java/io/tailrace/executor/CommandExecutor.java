@@ -1,6 +1,7 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
@@ -29,6 +30,7 @@ import io.tailrace.executor.scrub.Scrubber;
 import io.tailrace.executor.webhook.Webhooks;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -170,13 +172,17 @@ public final class CommandExecutor implements Part {
         boolean told = false;
         while (stopping.getCount() > 0) {
             try (Admin admin = Clients.admin(config.kafka())) {
-                new TopicKeeper(
-                                admin,
-                                config.kafka().bootstrapServers(),
-                                config.topics().autoCreate())
-                        .ensure(new TopicCatalog(config.topicNames(), config.topics())
-                                .executor(config.subscriptionNames()));
-                new GroupBeginning(admin, config.kafka(), config.topicNames().operations(), Intake.group(config))
+                TopicKeeper keeper = new TopicKeeper(
+                        admin,
+                        config.kafka().bootstrapServers(),
+                        config.topics().autoCreate());
+                new AddedPartitions(admin, config)
+                        .ensure(
+                                keeper,
+                                new TopicCatalog(config.topicNames(), config.topics())
+                                        .executor(config.subscriptionNames()),
+                                List.of());
+                new GroupBeginning(admin, config, Intake.group(config))
                         .inTransactions(Intake.inTransactions(config))
                         .ensure(Intake.topics(config));
                 Topics topics = config.topicNames();

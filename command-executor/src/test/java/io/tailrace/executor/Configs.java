@@ -20,13 +20,13 @@ import java.util.List;
 import java.util.Map;
 
 /** Configurations for tests: two partitions, short waits. */
-final class Configs {
+public final class Configs {
 
     static final RetryPolicy QUICK = new RetryPolicy(Duration.ofMillis(200), Duration.ofSeconds(1), 3);
 
     private Configs() {}
 
-    static ExecutorConfig executor(int workers) {
+    public static ExecutorConfig executor(int workers) {
         return new ExecutorConfig(
                 workers, QUICK, Map.of(), Duration.ofSeconds(10), MissingHandler.DEAD, Duration.ofSeconds(5));
     }
@@ -35,7 +35,7 @@ final class Configs {
         return new ExecutorConfig(4, QUICK, Map.of(), handlerTimeout, MissingHandler.DEAD, Duration.ofSeconds(5));
     }
 
-    static TailraceConfig of(
+    public static TailraceConfig of(
             String namespace, int postgresPort, String database, String kafka, ExecutorConfig executor) {
         return new TailraceConfig(
                 new Namespace(namespace),

@@ -1,13 +1,12 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -62,7 +61,7 @@ public final class OperationNotes implements AutoCloseable {
     }
 
     private KafkaProducer<byte[], byte[]> open() {
-        Map<String, Object> settings = ClientSettings.producer(Objects.requireNonNull(config.kafka()));
+        Map<String, Object> settings = KeyPartitions.producerSettings(config);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
         return Clients.producer(settings);
     }

@@ -358,9 +358,12 @@ public final class OutboxRouter implements Part {
     }
 
     private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> madeByOthers) {
-        TopicCatalog catalog = new TopicCatalog(topics, config.topics());
-        new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper(admin), catalog)
-                .ensure(specs, madeByOthers, RouterTopology.changelogs(config));
+        new AddedPartitions(admin, config)
+                .ensure(
+                        keeper(admin),
+                        specs,
+                        Stream.concat(madeByOthers.stream(), RouterTopology.changelogs(config).stream())
+                                .toList());
     }
 
     private TopicKeeper keeper(Admin admin) {

@@ -4,73 +4,77 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.TopicSpec;
-import io.tailrace.router.topology.RouterTopology;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.deadletter.Selection;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An operator adds a partition to a raw topic, and then follows the advice of the refusals. */
+/** An operator adds partitions to all of Tailrace's own topics while the parts run. */
 @RealParts
-@Tag("long")
+@Tag("ci")
 class AddedPartitionsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final int KEYS = 8;
 
     @Test
-    void rowsFlowAgainOnceAndInOrder(Stack stack) throws Exception {
+    void allPartsGoOnInOrderAndAddedPartitionsStayEmpty(Stack stack) throws Exception {
         App app = App.on(stack);
-        try (Pipeline pipeline = Pipeline.running(stack, settings -> settings);
+        try (Pipeline pipeline = Pipeline.running(stack, settings -> settings.route("sales.*"));
                 Admin admin = stack.admin()) {
-            app.command("k", "{\"n\":1}");
-            await().atMost(PATIENCE).until(() -> app.effectsOf("k").size() == 1);
-            pipeline.stop(Stage.ROUTER);
-            app.command("k", "{\"n\":2}");
-            String raw = pipeline.topics().rawCommands();
-            raise(admin, raw);
-            pipeline.stop(Stage.ENGINE).start(Stage.ENGINE);
-            app.command("k", "{\"n\":3}");
-
-            assertRouterRefused(pipeline, "-changelog --partitions 4");
-            for (TopicSpec changelog : RouterTopology.changelogs(pipeline.config())) {
-                raise(admin, changelog.name());
+            submit(app, "{\"n\":1,\"rejectUnless\":\"mended\"}");
+            stack.reader().awaitCount(KEYS, PATIENCE, pipeline.topics().deadLetters(Topics.COMMANDS));
+            Set<String> topics = stack.topics();
+            topics.remove(pipeline.topics().auditFeed());
+            for (String topic : topics) {
+                int count = topic.contains(".raw.") ? 5 : 4;
+                admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(count)))
+                        .all()
+                        .get();
             }
-            assertRouterRefused(pipeline, raw + ":3 --reset-offsets --to-offset 0");
-            String group = pipeline.config().namespace().routerApplicationId();
-            // Kafka accepts this once the stopped member has left the group.
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .untilAsserted(() -> admin.alterConsumerGroupOffsets(
-                                    group, Map.of(new TopicPartition(raw, 3), new OffsetAndMetadata(0)))
-                            .all()
-                            .get());
-            pipeline.start(Stage.ROUTER);
+            submit(app, "{\"n\":2,\"fail\":1}");
+            for (Stage stage : List.of(Stage.ENGINE, Stage.EXECUTOR, Stage.ROUTER)) {
+                pipeline.stop(stage).start(stage);
+            }
+            submit(app, "{\"n\":3,\"fail\":1}");
+            submit(app, "{\"n\":4}");
+            await().atMost(PATIENCE).until(() -> app.effects().size() >= 3 * KEYS);
+            for (int key = 0; key < KEYS; key++) {
+                assertThat(app.effectsOf("k" + key)).containsExactly(2, 3, 4);
+                app.event("unrouted.event", "k" + key, 1);
+            }
+            stack.reader().awaitCount(KEYS, PATIENCE, pipeline.topics().deadLetters(Topics.EVENTS));
 
-            await().atMost(PATIENCE).until(() -> app.effectsOf("k").size() >= 3);
-            assertThat(app.effectsOf("k")).containsExactly(1, 2, 3);
+            // An operator's configuration need not state the right count.
+            pipeline.change(settings -> settings.with("topics.partitions", "2"));
+            assertThat(pipeline.deadLetters()
+                            .replay(Topics.EVENTS, Selection.ALL, new Replay.Order("1", "test", false))
+                            .ending())
+                    .isEqualTo(Replay.Ending.COMPLETE);
+            assertThat(stack.reader().read(topics.toArray(String[]::new))).allMatch(record -> record.partition() < 3);
+            assertThat(stack.reader().read(pipeline.topics().retry(Topics.EVENTS)))
+                    .isNotEmpty()
+                    .allMatch(record -> record.partition() == Utils.toPositive(Utils.murmur2(record.key())) % 3);
 
-            pipeline.stop(Stage.ROUTER).change(settings -> settings.with("topics.partitions", "2"));
-            assertRouterRefused(pipeline, "partitions must be 2, is 3");
+            pipeline.stop(Stage.ROUTER);
+            assertThatThrownBy(() -> pipeline.start(Stage.ROUTER)).hasMessageContaining("Set topics.partitions to 3");
         }
     }
 
-    private static void raise(Admin admin, String topic) throws Exception {
-        admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(4))).all().get();
-        await().atMost(PATIENCE)
-                .until(() -> admin.describeTopics(Set.of(topic)).allTopicNames().get().values().stream()
-                        .allMatch(found -> found.partitions().size() == 4));
-    }
-
-    private static void assertRouterRefused(Pipeline pipeline, String advice) {
-        assertThatThrownBy(() -> pipeline.start(Stage.ROUTER)).hasMessageContaining(advice);
-        pipeline.stop(Stage.ROUTER);
+    private static void submit(App app, String payload) throws SQLException {
+        for (int key = 0; key < KEYS; key++) {
+            app.command("k" + key, payload);
+        }
     }
 }

@@ -35,9 +35,7 @@ public final class RawTopics {
     Map<String, String> ensured() {
         try (Admin admin = Clients.admin(config.kafka())) {
             TopicKeeper keeper = keeper(admin);
-            TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
-            new AddedPartitions(admin, config.kafka().bootstrapServers(), keeper, catalog)
-                    .ensure(specs(), List.of(), List.of());
+            new AddedPartitions(admin, config).ensure(keeper, specs(), List.of());
             return ids(keeper);
         }
     }

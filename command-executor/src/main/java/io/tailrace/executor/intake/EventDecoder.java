@@ -1,6 +1,7 @@
 package io.tailrace.executor.intake;
 
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -22,7 +23,6 @@ import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +90,7 @@ final class EventDecoder implements RecordReader {
             return DueDecoder.unreadable(DueDecoder.NO_KEY);
         }
         Raw raw = new Raw(
-                partitionOf(key == null ? id.toString() : key),
+                KeyPartitions.of(Bytes.utf8(key == null ? id.toString() : key).array(), rawPartitions),
                 seq.get().offset(),
                 CommitTime.of(headers).orElse(read.timestamp()));
         ClaimRequest row = new ClaimRequest(
@@ -169,11 +169,6 @@ final class EventDecoder implements RecordReader {
         } catch (NumberFormatException notANumber) {
             return OptionalInt.empty();
         }
-    }
-
-    /** Of the raw topic, by the partitioner of all who write such topics. */
-    private int partitionOf(String key) {
-        return Utils.toPositive(Utils.murmur2(Bytes.utf8(key).array())) % rawPartitions;
     }
 
     private static @Nullable String text(ConsumerRecord<byte[], byte[]> record, HeaderName name) {

@@ -2,8 +2,8 @@ package io.tailrace.executor.intake;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
-import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -27,7 +27,6 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -214,7 +213,7 @@ public final class Intake implements AutoCloseable {
     private Map<String, Object> settings() {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, feed.group());
-        settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, CooperativeStickyAssignor.class.getName());
+        KeyPartitions.useAssignor(settings, config, KeyPartitions.CooperativeSticky.class);
         settings.putIfAbsent(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_MILLIS);
         settings.put(
                 ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
@@ -234,8 +233,7 @@ public final class Intake implements AutoCloseable {
         } catch (WakeupException woken) {
             return;
         } catch (OffsetOutOfRangeException gone) {
-            Map<TopicPartition, Long> passed =
-                    inTransactions(config) ? GroupBeginning.passMarkers(consumer, gone, LEAVE) : Map.of();
+            Map<TopicPartition, Long> passed = starts.passMarkers(consumer, gone);
             if (passed.isEmpty()) {
                 starts.repair(consumer, gone);
                 throw new KafkaException("a routed topic was created again or truncated: " + gone.partitions());

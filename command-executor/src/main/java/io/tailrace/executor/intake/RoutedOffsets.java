@@ -45,8 +45,7 @@ public record RoutedOffsets(
 
     /** For topics that the group has not read yet. */
     public GroupBeginning beginning() {
-        return new GroupBeginning(admin, config.kafka(), config.topicNames().operations(), group, committing)
-                .inTransactions(Intake.inTransactions(config));
+        return new GroupBeginning(admin, config, group, committing, Intake.inTransactions(config));
     }
 
     /**
@@ -59,8 +58,7 @@ public record RoutedOffsets(
         if (topics.isEmpty()) {
             return;
         }
-        OperationsTopic operations =
-                new OperationsTopic(config.kafka(), config.topicNames().operations());
+        OperationsTopic operations = new OperationsTopic(config);
         String prefix = "partitions/" + group + "/";
         Map<String, String> known = operations.read(prefix);
         Map<String, String> current = startNewPartitions(topics, known);

@@ -1,11 +1,13 @@
 package io.tailrace.executor.intake;
 
+import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
-import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.GroupBeginning;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -16,7 +18,10 @@ import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides where and when one client starts to read its partitions. For the intake's thread.
@@ -26,10 +31,11 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class StartOffsets {
 
+    private static final Logger LOG = LoggerFactory.getLogger(StartOffsets.class);
+
     private final TailraceConfig config;
     private final Feed feed;
     private final Duration timeout;
-    private final OffsetCheckpoint checkpoint;
 
     /** By routed topic, as the current client first saw them. */
     private final Map<String, String> tags = new HashMap<>();
@@ -41,7 +47,6 @@ final class StartOffsets {
         this.config = config;
         this.feed = feed;
         this.timeout = timeout;
-        this.checkpoint = new OffsetCheckpoint(config, feed.group());
     }
 
     /** Forgets the topics of the previous client. */
@@ -88,25 +93,45 @@ final class StartOffsets {
                 }
             });
         }
-        if (!readable.isEmpty()) {
-            checkpoint.joined(consumer.groupMetadata().memberId());
-        }
+
         return readable;
     }
 
     private boolean lowerAreProcessed(KafkaConsumer<?, ?> consumer, TopicPartition added) {
-        Map<TopicPartition, Long> ends = barriers.computeIfAbsent(
-                added,
-                any -> consumer.endOffsets(
-                        IntStream.range(0, added.partition())
-                                .mapToObj(number -> new TopicPartition(added.topic(), number))
-                                .toList(),
-                        timeout));
+        Map<TopicPartition, Long> ends = barriers.computeIfAbsent(added, this::endsOfLower);
         Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(ends.keySet(), timeout);
         return ends.entrySet().stream().allMatch(end -> {
             OffsetAndMetadata at = committed.get(end.getKey());
             return at != null && at.offset() >= end.getValue();
         });
+    }
+
+    /** High watermarks: committed events of a moved key may stand behind another router's open transaction. */
+    private Map<TopicPartition, Long> endsOfLower(TopicPartition added) {
+        List<TopicPartition> lower = IntStream.range(0, added.partition())
+                .mapToObj(number -> new TopicPartition(added.topic(), number))
+                .toList();
+        try (Admin admin = Clients.admin(config.kafka())) {
+            return Ask.offsets(admin, lower, OffsetSpec.latest());
+        }
+    }
+
+    /** Moves the client past deleted transaction markers. Returns the new positions; none if records may be gone. */
+    Map<TopicPartition, Long> passMarkers(KafkaConsumer<?, ?> consumer, OffsetOutOfRangeException gone) {
+        Map<TopicPartition, Long> positions = new HashMap<>(gone.offsetOutOfRangePartitions());
+        try (Admin admin = Clients.admin(config.kafka())) {
+            if (!new GroupBeginning(admin, config, feed.group())
+                    .inTransactions(Intake.inTransactions(config))
+                    .areDeletedMarkers(positions)) {
+                return Map.of();
+            }
+        }
+        LOG.warn(
+                "Retention deleted unread offsets {}: transaction markers, unless this group lagged that far",
+                positions);
+        positions.replaceAll((partition, marker) -> marker + 1);
+        positions.forEach(consumer::seek);
+        return positions;
     }
 
     /**

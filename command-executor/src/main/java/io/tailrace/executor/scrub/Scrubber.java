@@ -4,7 +4,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.GroupBeginning;
 import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
@@ -153,8 +153,7 @@ public final class Scrubber implements AutoCloseable {
             return;
         }
         try (Admin admin = Clients.admin(config.kafka())) {
-            List<TopicPartition> incomplete = new GroupBeginning(
-                            admin, config.kafka(), config.topicNames().operations(), group())
+            List<TopicPartition> incomplete = new GroupBeginning(admin, config, group())
                     .ensure(config.topicNames().doneNotes());
             if (!incomplete.isEmpty()) {
                 LOG.warn(
@@ -171,7 +170,7 @@ public final class Scrubber implements AutoCloseable {
         KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings());
         try {
             consumer.subscribe(config.topicNames().doneNotes());
-            OffsetCheckpoint checkpoint = new OffsetCheckpoint(config, group());
+
             List<Note> held = List.of();
             long triedAt = clock.millis();
             while (stopping.getCount() > 0) {
@@ -180,9 +179,7 @@ public final class Scrubber implements AutoCloseable {
                     consumer.pause(consumer.assignment());
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-                if (!consumer.assignment().isEmpty()) {
-                    checkpoint.joined(consumer.groupMetadata().memberId());
-                }
+
                 // Also those of which only markers of transactions were read: an offset before one is out of range when
                 // retention deletes it.
                 Set<TopicPartition> passed = new HashSet<>(records.nextOffsets().keySet());
@@ -243,6 +240,7 @@ public final class Scrubber implements AutoCloseable {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, group());
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MOST_ROWS);
+        KeyPartitions.useAssignor(settings, config, KeyPartitions.Range.class);
         return settings;
     }
 

@@ -3,6 +3,7 @@ package io.tailrace.executor.settle;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.broker.LastingProducer;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -32,6 +33,7 @@ public final class AnswerWriter implements AutoCloseable {
 
     private final LastingProducer producer;
     private final String topic;
+    private final int partitions;
     private final ExecutorMetrics metrics;
     private boolean failing;
 
@@ -43,6 +45,7 @@ public final class AnswerWriter implements AutoCloseable {
      */
     public AnswerWriter(TailraceConfig config, String topic, ExecutorMetrics metrics, Duration session) {
         this.topic = topic;
+        this.partitions = config.topics().partitions();
         this.metrics = metrics;
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         int delivery = Math.toIntExact(session.toMillis() / DELIVERY_PART);
@@ -123,7 +126,7 @@ public final class AnswerWriter implements AutoCloseable {
         TopicPartition peer = answer.peer();
         return new ProducerRecord<>(
                 peer == null ? topic : peer.topic(),
-                peer == null ? null : peer.partition(),
+                peer == null ? KeyPartitions.of(answer.key().array(), partitions) : peer.partition(),
                 answer.key().array(),
                 value == null ? null : value.array(),
                 KafkaHeaders.to(answer.headers()));

@@ -2,6 +2,7 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
@@ -89,7 +90,8 @@ public final class HaltedKeys {
                 // Deleted, or of another cluster: nothing is known, and a key may stop all the same.
                 return new Halts(Map.of(), false);
             }
-            int partitions = consumer.partitionsFor(changelog).size();
+            int partitions = KeyPartitions.original(
+                    config, consumer.partitionsFor(changelog).size());
             WaitingRows rows = new WaitingRows(keyed.get(0).x());
             NewerRows.Deadline deadline = new NewerRows.Deadline(PATIENCE);
             boolean isComplete = true;

@@ -1,8 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
-import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailed;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -47,12 +45,12 @@ final class LetterTransactions {
     private static final int MOST_TRIES = 3;
 
     private final Topics topics;
-    private final KafkaConfig kafka;
+    private final TailraceConfig config;
     private final int maxRequestBytes;
 
     LetterTransactions(TailraceConfig config) {
         this.topics = config.topicNames();
-        this.kafka = Objects.requireNonNull(config.kafka());
+        this.config = config;
         // A dead letter and its replay may each be as large as their topics allow.
         this.maxRequestBytes = config.topics().maxRequestBytes();
     }
@@ -99,7 +97,7 @@ final class LetterTransactions {
             String x, Order order, int batchRows, Supplier<List<DeadLetter>> live, Plan plan, List<Row> done) {
         KafkaProducer<byte[], byte[]> producer = Clients.producer(settings(x));
         try {
-            Admin admin = Clients.admin(kafka);
+            Admin admin = Clients.admin(config.kafka());
             try {
                 Tenure tenure = new Tenure(admin, topics.namespace().replayTransactionalId(x));
                 return under(tenure, producer, order, batchRows, live, plan, done);
@@ -183,7 +181,7 @@ final class LetterTransactions {
     }
 
     private Map<String, Object> settings(String x) {
-        Map<String, Object> settings = ClientSettings.producer(kafka);
+        Map<String, Object> settings = KeyPartitions.producerSettings(config);
         settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, topics.namespace().replayTransactionalId(x));
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxRequestBytes);

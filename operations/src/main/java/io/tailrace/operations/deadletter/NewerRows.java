@@ -4,6 +4,7 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.broker.LetterIds;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -74,7 +75,8 @@ final class NewerRows {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
-            int partitions = consumer.partitionsFor(raw).size();
+            int partitions =
+                    KeyPartitions.original(config, consumer.partitionsFor(raw).size());
             Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
             keyed.forEach(letter -> byPartition
                     .computeIfAbsent(partitionOf(letter, partitions), any -> new ArrayList<>())

@@ -1,8 +1,8 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -67,7 +67,7 @@ public final class Redeliveries implements AutoCloseable {
     }
 
     private Map<String, Object> settings() {
-        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        Map<String, Object> settings = KeyPartitions.producerSettings(config);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
         return settings;

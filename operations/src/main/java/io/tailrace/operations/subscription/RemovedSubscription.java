@@ -4,6 +4,7 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.OneLine;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
@@ -111,7 +112,7 @@ public final class RemovedSubscription {
         try (OperationNotes notes = new OperationNotes(config)) {
             notes.write(List.of(note(order)));
             config.sources().forEach(this::clearTables);
-            notes.write(requests(partitions));
+            notes.write(requests(KeyPartitions.original(config, partitions)));
         }
         if (found.deadLetters() > 0) {
             clearLetters(order);

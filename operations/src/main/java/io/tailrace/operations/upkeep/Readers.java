@@ -100,6 +100,8 @@ final class Readers {
     /** Everything below what a note has read is finished, but for the keys that it lists; what it had no room for it has not read. */
     private Passed passed(Admin admin, Reader reader, long instantMs) {
         Map<TopicPartition, Long> wanted = wanted(admin, reader.topics(), instantMs);
+        wanted.keySet()
+                .removeIf(partition -> partition.partition() >= config.topics().partitions());
         Map<TopicPartition, OffsetAndMetadata> committed =
                 Ask.await(admin.listConsumerGroupOffsets(reader.group()).partitionsToOffsetAndMetadata());
         Map<TopicPartition, Long> gaps = new HashMap<>();

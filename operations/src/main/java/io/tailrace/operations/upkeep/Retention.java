@@ -1,5 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.broker.CheckpointWriter;
+import io.tailrace.broker.Clients;
+import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +72,7 @@ final class Retention {
                 LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
             }
         }
-        if (!times.done().isZero()) {
+        if (!times.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<Mark> read = new EngineRead(config.slot()).allConfirmedTwice(connection, ENGINE_PATIENCE, waiting);
             if (!waiting.forTime(Duration.ZERO)) {
                 return; // A stop cuts the wait short.
@@ -154,5 +158,20 @@ final class Retention {
 
     private String source() {
         return config.source().name();
+    }
+
+    /** An executor that reads a record again recognizes it by its finished row. */
+    private boolean executorsNeedFinishedRows() {
+        try (Admin admin = Clients.admin(config.kafka())) {
+            for (OffsetCheckpoint checkpoint : CheckpointWriter.ofExecutors(config)) {
+                if (checkpoint.needsFinishedRows(admin)) {
+                    LOG.warn(
+                            "Finished rows are kept until group {} has caught up after its offsets expired",
+                            checkpoint.group());
+                    return true;
+                }
+            }
+            return false;
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.observe.LiveLetters;
@@ -30,7 +31,7 @@ public final class DeadLetterCensus implements AutoCloseable {
 
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Map<String, LiveLetters> letters;
-    private final Lookout lookout;
+    private final PeriodicTask lookout;
 
     /**
      * Starts to follow.
@@ -39,12 +40,12 @@ public final class DeadLetterCensus implements AutoCloseable {
      */
     public DeadLetterCensus(KafkaConfig kafka, Map<String, LiveLetters> letters) {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+
         settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
         settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
         this.consumer = Clients.consumer(settings);
         this.letters = Map.copyOf(letters);
-        this.lookout = new Lookout("dead letters", LOOK_EVERY, this::look, () -> {});
+        this.lookout = new PeriodicTask("dead letter metrics", Duration.ZERO, LOOK_EVERY, this::look);
     }
 
     @Override

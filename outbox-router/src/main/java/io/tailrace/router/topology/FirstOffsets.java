@@ -1,8 +1,9 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.Failures;
 import io.tailrace.broker.GroupBeginning;
-import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.OffsetJournal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import java.util.Collection;
@@ -30,7 +31,8 @@ public final class FirstOffsets {
     private final Admin admin;
     private final TailraceConfig config;
     private final Topics topics;
-    private final OffsetCheckpoint checkpoint;
+    private final OffsetJournal journal;
+    private final String group;
     private final Pattern ofSubscriptions;
     /** Topics of subscriptions whose first offsets are there. */
     private final Set<String> begun = ConcurrentHashMap.newKeySet();
@@ -41,11 +43,12 @@ public final class FirstOffsets {
         this.config = config;
         this.topics = config.topicNames();
         this.ofSubscriptions = RouterTopology.retryOfSubscriptions(topics);
-        this.checkpoint = new OffsetCheckpoint(config, config.namespace().routerApplicationId());
+        this.journal = new OffsetJournal(config);
+        this.group = config.namespace().routerApplicationId();
     }
 
-    OffsetCheckpoint checkpoint() {
-        return checkpoint;
+    OffsetJournal journal() {
+        return journal;
     }
 
     /**
@@ -55,9 +58,12 @@ public final class FirstOffsets {
      * @throws org.apache.kafka.common.KafkaException when the cluster cannot be asked
      */
     public void ensure() {
-        GroupBeginning beginning = new GroupBeginning(
-                admin, config.kafka(), topics.operations(), config.namespace().routerApplicationId());
+
+        journal.create(admin);
+        GroupBeginning beginning = new GroupBeginning(admin, config, group);
         beginning.ensure(List.of(RouterTopology.sources(topics, List.of())));
+        // Not earlier: a raised count is refused above, for lack of offsets.
+        new AddedPartitions(admin, config).storeCount();
         List<String> late =
                 config.subscriptionNames().stream().map(topics::retry).toList();
         if (begun.containsAll(late)) {
@@ -86,13 +92,7 @@ public final class FirstOffsets {
                 .filter(topic -> ofSubscriptions.matcher(topic).matches() && !begun.contains(topic))
                 .toList();
         if (!fresh.isEmpty()) {
-            new GroupBeginning(
-                            admin,
-                            config.kafka(),
-                            topics.operations(),
-                            config.namespace().routerApplicationId(),
-                            committing)
-                    .ensure(fresh);
+            new GroupBeginning(admin, config, group, committing, false).ensure(fresh);
             begun.addAll(fresh);
         }
     }

@@ -48,7 +48,7 @@ final class GatedConsumer extends Clients.ByteConsumer {
         super.subscribe(topics, new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                firstOffsets.checkpoint().joined(groupMetadata().memberId());
+
                 firstOffsets.ensure(partitions, GatedConsumer.this::commitSync);
                 listener.onPartitionsAssigned(partitions);
             }

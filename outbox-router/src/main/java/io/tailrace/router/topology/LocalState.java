@@ -14,12 +14,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.errors.StreamsException;
 import org.rocksdb.RocksDB;
@@ -152,21 +149,11 @@ final class LocalState {
 
     /** Half the time for which the changelogs keep tombstones: so old may a store be that goes on from where it was left. */
     static Duration oldest(Admin admin, List<TopicSpec> changelogs) {
-        List<ConfigResource> topics = changelogs.stream()
-                .map(spec -> new ConfigResource(ConfigResource.Type.TOPIC, spec.name()))
-                .collect(Collectors.toList());
-        long kept = Long.MAX_VALUE;
-        for (var answer : admin.describeConfigs(topics).values().values()) {
-            try {
-                var entry = Ask.await(answer).get(TopicConfig.DELETE_RETENTION_MS_CONFIG);
-                if (entry != null && entry.value() != null) {
-                    kept = Math.min(kept, Long.parseLong(entry.value()));
-                }
-            } catch (UnknownTopicOrPartitionException notYet) {
-                LOG.debug("No changelog yet, and so no store that is older", notYet);
-            }
-        }
-        return kept == Long.MAX_VALUE ? Duration.ofMillis(DEFAULT_MILLIS) : oldest(kept);
+        return changelogs.stream()
+                .flatMap(spec -> Ask.setting(admin, spec.name(), TopicConfig.DELETE_RETENTION_MS_CONFIG).stream())
+                .min(Long::compare)
+                .map(LocalState::oldest)
+                .orElse(Duration.ofMillis(DEFAULT_MILLIS));
     }
 
     /** The same for a known {@code delete.retention.ms}. */

@@ -4,6 +4,7 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -20,6 +21,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -43,7 +45,7 @@ public final class PendingWatch implements AutoCloseable {
     private final Set<String> topics;
     private final PendingRows pending;
     private final KafkaConsumer<byte[], byte[]> consumer;
-    private final Lookout lookout;
+    private final PeriodicTask lookout;
 
     /**
      * Starts to look.
@@ -59,7 +61,7 @@ public final class PendingWatch implements AutoCloseable {
     PendingWatch(
             Admin admin, KafkaConfig kafka, String group, Set<String> topics, PendingRows pending, Duration every) {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MOST_ROWS);
         settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
         settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
@@ -68,7 +70,14 @@ public final class PendingWatch implements AutoCloseable {
         this.topics = Set.copyOf(topics);
         this.pending = pending;
         this.consumer = Clients.consumer(settings);
-        this.lookout = new Lookout("raw topics", every, this::look, pending::sawNothing);
+        this.lookout = new PeriodicTask("backlog metrics", Duration.ZERO, every, () -> {
+            try {
+                look();
+            } catch (KafkaException failed) {
+                pending.sawNothing();
+                throw failed;
+            }
+        });
     }
 
     @Override
@@ -78,7 +87,9 @@ public final class PendingWatch implements AutoCloseable {
     }
 
     private void look() {
-        Map<TopicPartition, Long> committed = committed();
+        Map<TopicPartition, Long> committed = new HashMap<>();
+        Ask.committed(admin, group).forEach((partition, at) -> committed.put(partition, at.offset()));
+        committed.keySet().removeIf(partition -> !topics.contains(partition.topic()));
         // All of them, all the time: the consumer warns of every answer for one that it has no more.
         if (!consumer.assignment().equals(committed.keySet())) {
             consumer.assign(committed.keySet());
@@ -94,17 +105,6 @@ public final class PendingWatch implements AutoCloseable {
             }
         });
         pending.saw(backlogs);
-    }
-
-    private Map<TopicPartition, Long> committed() {
-        Map<TopicPartition, Long> committed = new HashMap<>();
-        Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
-                .forEach((partition, offset) -> {
-                    if (offset != null && topics.contains(partition.topic())) {
-                        committed.put(partition, offset.offset());
-                    }
-                });
-        return committed;
     }
 
     /** What waits in one partition; markers of transactions take offsets and are no rows. */

@@ -1,6 +1,8 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.CheckpointWriter;
+import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.flow.Assembly;
@@ -23,9 +25,11 @@ public final class RunningTopology implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningTopology.class);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
+    private static final Duration JOURNAL_CHECK = Duration.ofSeconds(10);
 
     private final KafkaStreams streams;
     private final Outages outages;
+    private final PeriodicTask journalCheck;
     private final Runnable saveOffsets;
     private final BiConsumer<State, String> state;
 
@@ -48,7 +52,8 @@ public final class RunningTopology implements AutoCloseable {
             Runnable wouldStart,
             BiConsumer<State, String> state) {
         this.state = state;
-        this.saveOffsets = () -> CheckpointWriter.afterStop(config, List.of(firstOffsets.checkpoint()));
+        this.saveOffsets = () -> CheckpointWriter.afterStop(
+                config, List.of(new OffsetCheckpoint(config, config.namespace().routerApplicationId())));
         this.outages = new Outages(
                 wouldStart,
                 new Membership(admin, config)::leave,
@@ -64,8 +69,7 @@ public final class RunningTopology implements AutoCloseable {
             this.streams = new KafkaStreams(
                     RouterTopology.of(assembly),
                     settings,
-                    new StreamClients(
-                            gate, destinations.refusals(), outages, firstOffsets, new DeadLetterPartitions(config)),
+                    new StreamClients(gate, destinations.refusals(), outages, firstOffsets, config),
                     new SteadyTime(Time.SYSTEM));
         } catch (StreamsException failed) {
             throw stores.explain(failed);
@@ -80,12 +84,18 @@ public final class RunningTopology implements AutoCloseable {
             throw failed;
         }
         stores.started();
+        this.journalCheck = new PeriodicTask(
+                "offset journal",
+                JOURNAL_CHECK,
+                JOURNAL_CHECK,
+                () -> firstOffsets.journal().repair(admin));
     }
 
     /** Ends every wait, then the threads; what is in an open transaction begins anew elsewhere. */
     @Override
     public void close() {
         outages.close();
+        journalCheck.close();
         if (streams.close(STOP_TIMEOUT)) {
             saveOffsets.run();
         } else {

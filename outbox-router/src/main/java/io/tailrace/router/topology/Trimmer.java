@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.Ask;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.PeriodicTask;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -11,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,6 +25,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,8 +56,7 @@ public final class Trimmer implements AutoCloseable {
     /** The last reported failure of each topic. */
     private final Map<String, String> failing = new HashMap<>();
 
-    private final CountDownLatch closing = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::run, "tailrace-router-trimmer");
+    private @Nullable PeriodicTask task;
 
     /**
      * Who reads a topic.
@@ -105,12 +104,11 @@ public final class Trimmer implements AutoCloseable {
         this.topics = Map.copyOf(topics);
         this.kept = kept;
         this.clock = clock;
-        thread.setDaemon(true);
     }
 
     /** Trims now and then. */
     public Trimmer start() {
-        thread.start();
+        task = new PeriodicTask("trimmer", EVERY, EVERY, this::trim);
         return this;
     }
 
@@ -133,26 +131,17 @@ public final class Trimmer implements AutoCloseable {
 
     @Override
     public void close() {
-        closing.countDown();
-        thread.interrupt();
-    }
-
-    private void run() {
-        try {
-            while (!closing.await(EVERY.toMillis(), TimeUnit.MILLISECONDS)) {
-                trim();
-            }
-        } catch (InterruptedException | InterruptException stopping) {
-            Thread.currentThread().interrupt();
+        if (task != null) {
+            task.close();
         }
     }
 
     private void trim(String topic, Readers readers) {
         List<Map<TopicPartition, OffsetAndMetadata>> passed = passed(topic, readers);
-        List<TopicPartition> partitions = partitions(topic);
-        Map<TopicPartition, Long> first = offsets(partitions, OffsetSpec.earliest());
+        List<TopicPartition> partitions = Ask.partitions(admin, List.of(topic));
+        Map<TopicPartition, Long> first = Ask.offsets(admin, partitions, OffsetSpec.earliest());
         Map<TopicPartition, Long> young =
-                offsets(partitions, OffsetSpec.forTimestamp(clock.millis() - kept.toMillis()));
+                Ask.offsets(admin, partitions, OffsetSpec.forTimestamp(clock.millis() - kept.toMillis()));
         Map<TopicPartition, RecordsToDelete> deleted = new HashMap<>();
         for (TopicPartition partition : partitions) {
             List<OptionalLong> committed = passed.stream()
@@ -213,25 +202,10 @@ public final class Trimmer implements AutoCloseable {
 
     private Map<TopicPartition, OffsetAndMetadata> committed(String group) {
         try {
-            return Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+            return Ask.committed(admin, group);
         } catch (GroupAuthorizationException denied) {
             throw new GroupAuthorizationException("this user may not see the offsets of a reader. "
                     + KafkaErrors.grant("<broker>", "Describe", "--group " + group));
         }
-    }
-
-    private List<TopicPartition> partitions(String topic) {
-        return Ask.await(admin.describeTopics(List.of(topic)).allTopicNames()).values().stream()
-                .flatMap(description -> description.partitions().stream())
-                .map(each -> new TopicPartition(topic, each.partition()))
-                .toList();
-    }
-
-    private Map<TopicPartition, Long> offsets(List<TopicPartition> partitions, OffsetSpec spec) {
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        Ask.await(admin.listOffsets(partitions.stream().collect(Collectors.toMap(each -> each, each -> spec)))
-                        .all())
-                .forEach((partition, found) -> offsets.put(partition, found.offset()));
-        return offsets;
     }
 }

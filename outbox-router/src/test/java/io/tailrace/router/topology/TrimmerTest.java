@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
@@ -75,7 +76,7 @@ class TrimmerTest {
             admin.deleteConsumerGroups(List.of(prefix + "books")).all().get();
             String operations = stack.createTopic("operations", 1, Map.of("cleanup.policy", "compact"));
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
-            new GroupBeginning(admin, kafka, operations, prefix + "books", offsets -> {}).ensure(List.of(topic));
+            new OperationsTopic(kafka, operations).write("begun/" + prefix + "books/", Map.of(topic, "begun"));
             new Trimmer(admin, topics, each -> GroupBeginning.of(each, kafka, operations), Duration.ofDays(1), tomorrow)
                     .trim();
             assertThat(first(admin, partition)).as("it has read no more since").isEqualTo(4);

@@ -1,0 +1,176 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.RangeAssignor;
+import org.apache.kafka.clients.producer.Partitioner;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.Configurable;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Maps keys to the original partitions of Tailrace's own topics. Writers and consumer groups ignore partitions that were added later, so
+ * no key moves and the router's inputs stay co-partitioned with its stores. Immutable.
+ */
+public final class KeyPartitions {
+
+    /** The client setting that carries Tailrace's configuration to the plug-ins below. */
+    private static final String SETTING = "tailrace.key.partitions";
+
+    private final int count;
+    private final Set<String> configured;
+
+    /** Includes the topics of subscriptions that only other processes know. */
+    private final Pattern ofAnySubscription;
+
+    /** With the count of {@code topics.partitions}, which {@link AddedPartitions} verifies at each start. */
+    public KeyPartitions(TailraceConfig config) {
+        Topics topics = config.topicNames();
+        this.count = config.topics().partitions();
+        this.configured = new TopicCatalog(topics, config.topics())
+                .router(config.subscriptionNames()).stream()
+                        .map(TopicSpec::name)
+                        .filter(name -> !name.equals(topics.auditFeed()) && !name.equals(topics.operations()))
+                        .collect(Collectors.toSet());
+        this.ofAnySubscription = Pattern.compile(
+                Pattern.quote(config.namespace().value()) + "\\.(?!(raw|events|audit)\\.)[^.]+\\.(retry|redelivery)");
+    }
+
+    /** The partition that Kafka's producer chooses in a topic with {@code count} partitions. */
+    public static int of(byte[] key, int count) {
+        return Utils.toPositive(Utils.murmur2(key)) % count;
+    }
+
+    /**
+     * The original count for an operator's command, whose {@code topics.partitions} is not verified.
+     *
+     * @param actual partition count of one of Tailrace's own topics
+     */
+    public static int original(TailraceConfig config, int actual) {
+        return Math.min(actual, AddedPartitions.storedCount(config).orElse(actual));
+    }
+
+    /** False for a partition that was added to one of Tailrace's own topics. */
+    public boolean isUsed(TopicPartition partition) {
+        return partition.partition() < count || !isOwn(partition.topic());
+    }
+
+    /** Sets the partition of a record for one of Tailrace's own topics. Returns other records unchanged. */
+    public ProducerRecord<byte[], byte[]> assign(ProducerRecord<byte[], byte[]> record, Producer<?, ?> producer) {
+        String topic = record.topic();
+        if (record.partition() != null || !isOwn(topic)) {
+            return record;
+        }
+        // A route may lead to a smaller topic that is only named like a subscription's.
+        int used = configured.contains(topic)
+                ? count
+                : Math.min(count, producer.partitionsFor(topic).size());
+        int partition = record.key() == null ? 0 : of(record.key(), used);
+        return new ProducerRecord<>(
+                topic, partition, record.timestamp(), record.key(), record.value(), record.headers());
+    }
+
+    private boolean isOwn(String topic) {
+        return configured.contains(topic) || ofAnySubscription.matcher(topic).matches();
+    }
+
+    /** Makes a consumer use an assignor that calls {@link #withoutAdded}. */
+    public static void useAssignor(
+            Map<String, Object> settings, TailraceConfig config, Class<? extends ConsumerPartitionAssignor> assignor) {
+        settings.put(SETTING, config);
+        settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignor.getName());
+    }
+
+    /** Producer settings for an operator's command that writes keyed records to Tailrace's own topics. */
+    public static Map<String, Object> producerSettings(TailraceConfig config) {
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(SETTING, config);
+        settings.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, ByOriginalCount.class);
+        return settings;
+    }
+
+    /** The cluster as an assignor with these settings should see it. */
+    public static Cluster withoutAdded(Cluster cluster, Map<String, ?> settings) {
+        KeyPartitions partitions = new KeyPartitions(config(settings));
+        List<PartitionInfo> used = cluster.topics().stream()
+                .flatMap(topic -> cluster.partitionsForTopic(topic).stream())
+                .filter(each -> partitions.isUsed(new TopicPartition(each.topic(), each.partition())))
+                .toList();
+        return new Cluster(
+                cluster.clusterResource().clusterId(),
+                cluster.nodes(),
+                used,
+                cluster.unauthorizedTopics(),
+                cluster.internalTopics());
+    }
+
+    private static TailraceConfig config(Map<String, ?> settings) {
+        return (TailraceConfig) Objects.requireNonNull(settings.get(SETTING));
+    }
+
+    /** The partitioner of {@link #producerSettings}. */
+    public static final class ByOriginalCount implements Partitioner {
+        private final Map<Integer, Integer> originalByActual = new ConcurrentHashMap<>();
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] bytes, Cluster cluster) {
+            int used = originalByActual.computeIfAbsent(
+                    cluster.partitionCountForTopic(topic), actual -> original(config(settings), actual));
+            return keyBytes == null ? 0 : of(keyBytes, used);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /** Kafka's assignor without the added partitions. It keeps its protocol name, so members of release 0.1.0 can join. */
+    public static final class CooperativeSticky extends CooperativeStickyAssignor implements Configurable {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
+            return super.assign(withoutAdded(cluster, settings), members);
+        }
+    }
+
+    /** Kafka's assignor without the added partitions. It keeps its protocol name, so members of release 0.1.0 can join. */
+    public static final class Range extends RangeAssignor implements Configurable {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
+            return super.assign(withoutAdded(cluster, settings), members);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A compacted topic to which the router copies its offsets, in the transaction that commits them. The router has no other protection
+ * against duplicates, so expired offsets must be restored exactly. Thread-safe.
+ */
+public final class OffsetJournal {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetJournal.class);
+
+    private final TailraceConfig config;
+    private final TopicPartition log;
+    private volatile boolean exists;
+
+    /** Opens nothing. */
+    public OffsetJournal(TailraceConfig config) {
+        this.config = config;
+        this.log = new TopicPartition(config.namespace().routerApplicationId() + "-offsets", 0);
+    }
+
+    TopicPartition partition() {
+        return log;
+    }
+
+    /** Creates the topic if it is missing, as Kafka Streams does with changelogs. If that is refused, the router runs without it. */
+    public void create(Admin admin) {
+        TopicSpec spec = new TopicCatalog(config.topicNames(), config.topics())
+                .compact(
+                        log.topic(),
+                        TopicSpec.Cleanup.COMPACT,
+                        1,
+                        config.topics().maxMessageBytes());
+        try {
+            if (Ask.existing(admin, List.of(log.topic())).isEmpty()) {
+                new TopicKeeper(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec));
+            }
+            exists = true;
+        } catch (StartRefused | TopicAuthorizationException refused) {
+            exists = false;
+            LOG.warn(
+                    "Expired offsets of the router cannot be restored without topic {}: {}{}",
+                    log.topic(),
+                    refused.getMessage(),
+                    KafkaErrors.advice(refused));
+        }
+    }
+
+    /** Adds offsets to the producer's open transaction. A failure fails the commit. */
+    public void write(Producer<byte[], byte[]> producer, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        if (exists) {
+            offsets.forEach((input, at) -> {
+                byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
+                byte[] value = Bytes.utf8(Long.toString(at.offset())).array();
+                producer.send(new ProducerRecord<>(log.topic(), 0, key, value), (written, failure) -> {});
+            });
+        }
+    }
+
+    /** Creates the topic again if it was deleted while in use, because no transaction can commit without it. */
+    public void repair(Admin admin) {
+        if (exists) {
+            create(admin);
+        }
+    }
+
+    /** The offset before which all transactions have ended; empty without the topic. */
+    Optional<OffsetAndMetadata> position(Admin admin) {
+        if (Ask.existing(admin, List.of(log.topic())).isEmpty()) {
+            return Optional.empty();
+        }
+        var stable = admin.listOffsets(
+                Map.of(log, OffsetSpec.latest()), new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
+        return Optional.of(
+                new OffsetAndMetadata(Ask.await(stable.partitionResult(log)).offset()));
+    }
+
+    /** Advances a checkpoint's offsets by all later commits. Returns false if the journal no longer has them. */
+    boolean replay(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        OffsetAndMetadata from = offsets.remove(log);
+        try (TopicScan scan = new TopicScan(config.kafka(), Map.of())) {
+            if (from == null || scan.firsts(List.of(log)).getOrDefault(log, 0L) > from.offset()) {
+                return false;
+            }
+            Map<TopicPartition, Long> end = Ask.offsets(admin, List.of(log), OffsetSpec.latest());
+            scan.read(Map.of(log, from.offset()), end, OperationsTopic.PATIENCE, record -> {
+                String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
+                offsets.replace(
+                        new TopicPartition(input[0], Integer.parseInt(input[1])),
+                        new OffsetAndMetadata(
+                                Long.parseLong(Bytes.of(record.value()).utf8())));
+            });
+            return true;
+        }
+    }
+}

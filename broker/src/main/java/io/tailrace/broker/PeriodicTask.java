@@ -1,0 +1,49 @@
+package io.tailrace.broker;
+
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.utils.KafkaThread;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Repeats a background task on its own thread. Logs the first of a series of failures, and goes on. */
+public final class PeriodicTask implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
+
+    private final ScheduledExecutorService timer;
+    private boolean failing;
+
+    /** @param name of the task in the log and in the thread's name */
+    public PeriodicTask(String name, Duration firstDelay, Duration interval, Runnable task) {
+        String thread = "tailrace-" + name.replace(' ', '-');
+        timer = Executors.newSingleThreadScheduledExecutor(work -> KafkaThread.daemon(thread, work));
+        timer.scheduleWithFixedDelay(
+                () -> run(name, task), firstDelay.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void run(String name, Runnable task) {
+        try {
+            task.run();
+            failing = false;
+        } catch (RuntimeException failed) {
+            if (!failing && !timer.isShutdown()) {
+                LOG.warn("Background task '{}' failed and is retried{}", name, KafkaErrors.advice(failed), failed);
+            }
+            failing = true;
+        }
+    }
+
+    /** Interrupts the task and waits up to 2 s for it. */
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        try {
+            timer.awaitTermination(2, TimeUnit.SECONDS);
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
