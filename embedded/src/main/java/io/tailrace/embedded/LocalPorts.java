@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Ports on the loopback address. */
 final class LocalPorts {
@@ -20,13 +21,17 @@ final class LocalPorts {
 
     private static final int TRIES = 200;
 
+    /** Counts from a random start, so that two calls never return the same port before either is bound. */
+    private static final AtomicInteger NEXT =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(LAST - FIRST));
+
     /**
      * A port that nobody listens on now. Another process may take it before the caller binds it: whoever asks for a free
      * port tries again with the next one when that happens.
      */
     static int free() {
         for (int attempt = 0; attempt < TRIES; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST, LAST);
+            int port = FIRST + NEXT.getAndIncrement() % (LAST - FIRST);
             if (isFree(port)) {
                 return port;
             }
