@@ -8,6 +8,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineRun.NotNow;
 import io.tailrace.engine.publish.BatchWatcher;
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.source.Lease;
 import io.tailrace.engine.source.Preflight;
 import io.tailrace.engine.source.SlotWatch;
@@ -68,7 +69,7 @@ public final class CdcEngine implements Part {
     private final Runnable halt;
     private final BatchWatcher watcher;
     private final SourceConnections connections;
-    private final Preflight preflight;
+    private final Progress progress;
     private final Source source;
     private final Thread supervisor;
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -84,7 +85,6 @@ public final class CdcEngine implements Part {
     private final Lease.Candidate candidate;
     private final SlotWatch watch;
     private final Rehearsal rehearsal;
-    private final PublicationWatch publication;
 
     /** Whether somebody waits in {@link #start} for the first outcome. */
     private volatile boolean awaited = true;
@@ -121,17 +121,18 @@ public final class CdcEngine implements Part {
             BatchWatcher watcher,
             Duration shortestSilence) {
         this.config = Objects.requireNonNull(config);
-        this.metrics = new EngineMetrics(registry, config.slot(), clock);
+
         this.halt = Objects.requireNonNull(halt);
         this.watcher = Objects.requireNonNull(watcher);
         this.connections = new SourceConnections(config.source());
-        this.preflight = EngineOperations.preflight(config);
+        Preflight preflight = Preflight.of(config);
         this.source = new Source(connections, preflight);
-        this.state = new EngineState(config.slot(), config.engine(), metrics, shortestSilence);
+        this.watch = new SlotWatch(connections, preflight, clock);
+        this.progress = new Progress(clock, watch::figures);
+        this.state = new EngineState(config.slot(), config.engine(), progress, shortestSilence);
+        this.metrics = new EngineMetrics(registry, config.slot(), progress, state::health);
         this.candidate = new Lease.Candidate(connections, config.slot());
-        this.publication = new PublicationWatch();
-        this.watch = new SlotWatch(connections, source, config.slot(), clock, metrics::slot, publication::seen);
-        this.rehearsal = new Rehearsal(config, source, preflight);
+        this.rehearsal = new Rehearsal(config, source);
         this.supervisor = new Thread(this::supervise, "tailrace-engine-" + config.slot());
     }
 
@@ -290,7 +291,7 @@ public final class CdcEngine implements Part {
     }
 
     private String run(Lease lease) {
-        EngineRun run = new EngineRun(config, source, preflight, publication, metrics, watcher);
+        EngineRun run = new EngineRun(config, source, watch, progress, metrics, watcher);
         current = run;
         try {
             state.become(Health.State.STARTING, "");
@@ -316,21 +317,21 @@ public final class CdcEngine implements Part {
 
     private String awaitEnd(EngineRun run, Lease lease) {
         CompletableFuture<String> end = new CompletableFuture<>();
-        var unusedRun = run.ended().thenAccept(cause -> end.complete(Causes.describe(cause)));
+        var unusedRun = run.ended().thenAccept(end::complete);
         var unusedLease = lease.lost().thenAccept(cause -> end.complete("the lease is lost: " + cause));
-        var unusedChange = publication.changed().thenAccept(end::complete);
+
         Silence silence = new Silence(config.slot(), state.silence(), this::heartbeat, state);
         boolean arrived = false;
         while (!isClosing()) {
             try {
                 return end.get(100, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {
-                if (!arrived && metrics.hasProgressed()) {
+                if (!arrived && progress.hasArrived()) {
                     arrived = true;
                     run.arrived();
                     state.become(Health.State.READY, "");
                 }
-                silence.look(metrics.run(), System.nanoTime()).ifPresent(end::complete);
+                silence.look(Silence.Run.of(progress), System.nanoTime()).ifPresent(end::complete);
             } catch (ExecutionException | InterruptedException e) {
                 return e.toString();
             }

@@ -8,20 +8,17 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.StartSteps.Step;
+import io.tailrace.engine.publish.BatchPublisher;
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.source.SlotFigures;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +30,7 @@ public final class EngineMetrics {
     /** What every name begins with. */
     public static final String PREFIX = "tailrace.engine.";
 
-    private static final long UNKNOWN = -1;
-
-    private final Clock clock;
+    private final Progress progress;
     private final MeterRegistry registry;
     private final Tags tags;
     private final Counter rows;
@@ -48,31 +43,13 @@ public final class EngineMetrics {
     private final Timer commitToRaw;
     private final Map<Step, Timer> startSteps = new EnumMap<>(Step.class);
 
-    private volatile long positionLsn = UNKNOWN;
-    private volatile Heard heard = Heard.nothing();
-    private volatile long progressNanos = System.nanoTime();
-    private volatile boolean progressed;
+    private final Supplier<Health> health;
+
     private volatile boolean leaseHeld;
-    private volatile Supplier<Health.State> state = () -> Health.State.NEW;
-    private volatile @Nullable SlotFigures figures;
 
-    /**
-     * The newest heartbeat that came all the way.
-     *
-     * @param commitMicros when it was written, by the database's clock; 0 when none has come yet
-     * @param sinceNanos when one was first waited for
-     * @param waiting whether this engine is the one to hear it
-     */
-    private record Heard(long commitMicros, long sinceNanos, boolean waiting) {
-
-        static Heard nothing() {
-            return new Heard(0, 0, false);
-        }
-    }
-
-    /** Metrics of the engine of a slot. */
-    public EngineMetrics(MeterRegistry registry, String slot, Clock clock) {
-        this.clock = Objects.requireNonNull(clock);
+    EngineMetrics(MeterRegistry registry, String slot, Progress progress, Supplier<Health> health) {
+        this.progress = progress;
+        this.health = health;
         this.registry = registry;
         this.tags = Tags.of("slot", slot);
         rows = counter("rows", "Rows and control messages committed to the raw topics");
@@ -115,20 +92,26 @@ public final class EngineMetrics {
                 "heartbeat.age",
                 "seconds",
                 "Since the newest heartbeat that came through the log was written; NaN on a standby",
-                metrics -> metrics.heartbeatAge().map(EngineMetrics::seconds).orElse(Double.NaN));
+                metrics -> metrics.progress
+                        .heartbeatAge()
+                        .map(EngineMetrics::seconds)
+                        .orElse(Double.NaN));
         gauge(
                 "progress.age",
                 "seconds",
                 "Since anything came through the log: readiness follows it",
-                metrics -> seconds(metrics.progressAge()));
+                metrics -> seconds(metrics.progress.age()));
         gauge(
                 "position.lsn",
                 null,
                 "Last commit that is in Kafka, as a number",
-                metrics -> metrics.positionLsn == UNKNOWN ? Double.NaN : metrics.positionLsn);
+                metrics -> metrics.progress.positionLsn().map(Long::doubleValue).orElse(Double.NaN));
         gauge("lease.held", null, "1 while this engine is the one that streams", metrics -> metrics.leaseHeld ? 1 : 0);
         for (Health.State one : Health.State.values()) {
-            Gauge.builder(PREFIX + "state", this, metrics -> metrics.state.get() == one ? 1 : 0)
+            Gauge.builder(
+                            PREFIX + "state",
+                            this,
+                            metrics -> metrics.health.get().state() == one ? 1 : 0)
                     .description("1 for the state that the engine is in")
                     .tags(tags.and("state", one.name().toLowerCase(Locale.ROOT)))
                     .register(registry);
@@ -149,7 +132,9 @@ public final class EngineMetrics {
                 "position.lag",
                 "bytes",
                 "Log between the last commit that is in Kafka and its end; NaN on a standby",
-                seen -> positionLsn == UNKNOWN ? Double.NaN : Math.max(0, seen.endLsn() - positionLsn));
+                seen -> progress.positionLsn()
+                        .map(lsn -> Math.max(0.0, (double) (seen.endLsn() - lsn)))
+                        .orElse(Double.NaN));
         slotGauge(
                 "clock.ahead",
                 "seconds",
@@ -157,56 +142,18 @@ public final class EngineMetrics {
                 seen -> seconds(seen.clockAhead()));
     }
 
-    /** A batch is in Kafka. */
-    public void batch(int records, int alreadyThere, Duration took, long commitLsn) {
+    void batch(BatchPublisher.Batch batch) {
         batches.increment();
-        if (records > 0) {
-            rows.increment(records);
-            batchSize.record(records);
-            batchDuration.record(took);
-            progressed = true;
+        skipped.increment(batch.skipped());
+        omitted.increment(batch.omitted());
+        if (batch.rows() > 0) {
+            rows.increment(batch.rows());
+            batchSize.record(batch.rows());
+            batchDuration.record(batch.took());
+            long now = progress.databaseNowMicros();
+            batch.commits()
+                    .forEach(at -> commitToRaw.record(Math.max(0, now - at.commitMicros()), TimeUnit.MICROSECONDS));
         }
-        if (alreadyThere > 0) {
-            skipped.increment(alreadyThere);
-        }
-        if (records > 0 || alreadyThere > 0 || commitLsn != positionLsn) {
-            progressNanos = System.nanoTime();
-        }
-        positionLsn = commitLsn;
-    }
-
-    /** How long ago a transaction was committed, in microseconds, the difference of the two clocks taken out; never negative. */
-    public long ageMicros(long commitMicros) {
-        return Math.max(0, databaseNowMicros() - commitMicros);
-    }
-
-    /** The rows of transactions that were committed at these moments are in Kafka. */
-    public void committed(LongStream commitMicros) {
-        long now = databaseNowMicros();
-        commitMicros.forEach(at -> commitToRaw.record(Math.max(0, now - at), TimeUnit.MICROSECONDS));
-    }
-
-    /** What the database's clock says, as far as it is known how the two differ. */
-    private long databaseNowMicros() {
-        SlotFigures known = figures;
-        Instant now = known == null ? clock.instant() : clock.instant().plus(known.clockAhead());
-        return ChronoUnit.MICROS.between(Instant.EPOCH, now);
-    }
-
-    /** A row is in Kafka without its payload. */
-    public void payloadOmitted() {
-        omitted.increment();
-    }
-
-    /**
-     * A heartbeat message has come all the way.
-     *
-     * @param commitMicros when it was written, microseconds since the epoch by the database's clock
-     */
-    public void heartbeat(long commitMicros) {
-        heard = new Heard(commitMicros, heard.sinceNanos, true);
-        progressNanos = System.nanoTime();
-        progressed = true;
     }
 
     void startStep(Step step, Duration took) {
@@ -217,63 +164,8 @@ public final class EngineMetrics {
         rebuilds.increment();
     }
 
-    /** Where the state is to be asked for. */
-    void stateOf(Supplier<Health.State> source) {
-        state = source;
-    }
-
-    void becomes(Health.State next) {
-        boolean runs = next != Health.State.STANDBY && next != Health.State.NEW && next != Health.State.STOPPED;
-        if (!runs) {
-            // What it heard when it held the lease says nothing of now.
-            heard = Heard.nothing();
-            positionLsn = UNKNOWN;
-        } else if (!heard.waiting) {
-            heard = new Heard(0, System.nanoTime(), true);
-        }
-    }
-
     void lease(boolean held) {
         leaseHeld = held;
-    }
-
-    /** What the server says of the slot; nothing when it does not answer, or there is none. */
-    void slot(Optional<SlotFigures> seen) {
-        figures = seen.orElse(null);
-    }
-
-    /** How a run does now. */
-    Silence.Run run() {
-        return new Silence.Run(
-                heartbeatAge().orElse(Duration.ZERO), progressAge(), progressed, Optional.ofNullable(figures));
-    }
-
-    /** A run begins: nothing has come through it yet. */
-    void runBegins() {
-        progressNanos = System.nanoTime();
-        progressed = false;
-    }
-
-    /** Whether rows or a heartbeat have come through this run. */
-    boolean hasProgressed() {
-        return progressed;
-    }
-
-    /** Since anything came through, or since the run began. */
-    Duration progressAge() {
-        return Duration.ofNanos(System.nanoTime() - progressNanos);
-    }
-
-    /** Since the newest heartbeat that came through was written; empty for an engine that does not wait for one. */
-    Optional<Duration> heartbeatAge() {
-        Heard newest = heard;
-        if (!newest.waiting) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                newest.commitMicros == 0
-                        ? Duration.ofNanos(System.nanoTime() - newest.sinceNanos)
-                        : Duration.of(ageMicros(newest.commitMicros), ChronoUnit.MICROS));
     }
 
     private Counter counter(String name, String description) {
@@ -293,10 +185,11 @@ public final class EngineMetrics {
 
     private void slotGauge(
             String name, @Nullable String unit, String description, ToDoubleFunction<SlotFigures> value) {
-        gauge(name, unit, description, metrics -> {
-            SlotFigures seen = metrics.figures;
-            return seen == null ? Double.NaN : value.applyAsDouble(seen);
-        });
+        gauge(
+                name,
+                unit,
+                description,
+                metrics -> metrics.progress.slot().map(value::applyAsDouble).orElse(Double.NaN));
     }
 
     private static double seconds(Duration duration) {

@@ -1,46 +1,37 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.AddedPartitions;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.StartSteps.Step;
 import io.tailrace.engine.capture.ChangeMapper;
+import io.tailrace.engine.log.CommittedOffsets;
 import io.tailrace.engine.log.DebeziumSettings;
 import io.tailrace.engine.log.LogStream;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.BatchWatcher;
-import io.tailrace.engine.publish.CommittedOffsets;
-import io.tailrace.engine.publish.PositionTopic;
+import io.tailrace.engine.publish.EngineTopics;
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.RawSettings;
 import io.tailrace.engine.publish.ResumeCursor;
+import io.tailrace.engine.source.Assessment;
 import io.tailrace.engine.source.Lease;
 import io.tailrace.engine.source.Position;
 import io.tailrace.engine.source.Preflight;
 import io.tailrace.engine.source.Preflight.Gap;
 import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.Preflight.Start;
+import io.tailrace.engine.source.SlotWatch;
 import io.tailrace.engine.source.Source;
 import io.tailrace.engine.source.SourceFacts;
 import io.tailrace.engine.source.SourceFacts.Owner;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,37 +58,36 @@ final class EngineRun {
     /** How often the server hears from its reader, unless {@code wal_sender_timeout} asks for more. */
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(10);
 
-    /** A broker that is down is an outage to be shown, not one to be sat out in a call. */
-    private static final int ADMIN_REQUEST_MS = 5_000;
-
     private final TailraceConfig config;
     private final Source source;
     private final Preflight preflight;
-    private final PublicationWatch publication;
+    private final SlotWatch watch;
+    private final Progress progress;
     private final EngineMetrics metrics;
     private final StartSteps steps;
     private final BatchWatcher watcher;
-    private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
+    private final CompletableFuture<String> ended = new CompletableFuture<>();
 
     private @Nullable RawProducer producer;
-    private CommittedOffsets.@Nullable Desk desk;
+
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable LogStream stream;
 
     EngineRun(
             TailraceConfig config,
             Source source,
-            Preflight preflight,
-            PublicationWatch publication,
+            SlotWatch watch,
+            Progress progress,
             EngineMetrics metrics,
             BatchWatcher watcher) {
-        this.publication = Objects.requireNonNull(publication);
-        this.config = Objects.requireNonNull(config);
-        this.source = Objects.requireNonNull(source);
-        this.preflight = Objects.requireNonNull(preflight);
-        this.metrics = Objects.requireNonNull(metrics);
+        this.config = config;
+        this.source = source;
+        this.preflight = Preflight.of(config);
+        this.watch = watch;
+        this.progress = progress;
+        this.metrics = metrics;
         this.steps = new StartSteps(metrics);
-        this.watcher = Objects.requireNonNull(watcher);
+        this.watcher = watcher;
     }
 
     /** Something it needs is down or not ready; it passes by itself. */
@@ -120,7 +110,8 @@ final class EngineRun {
         // First whose tables these are: an engine that is refused must leave no topics behind.
         judge(withoutPosition(source.facts()));
         steps.done(Step.PREFLIGHT);
-        Map<String, String> topicIds = ensureTopics(config, config.topics().autoCreate());
+        EngineTopics topics = new EngineTopics(config);
+        EngineTopics.Ids ids = topics.ensure(config.topics().autoCreate());
         steps.done(Step.TOPICS);
         // A process that stood still until here would end a healthy stream and fence a healthy producer. It could
         // double nothing, but it would disturb.
@@ -129,27 +120,24 @@ final class EngineRun {
             throw new NotNow("slot " + config.slot() + " is still in use by a backend that does not end");
         }
         steps.done(Step.SLOT);
-        Topics topics = config.topicNames();
-        PositionTopic positions = new PositionTopic(config.kafka(), topics.positions(), config.slot());
-        int maxMessageBytes = config.topics().maxMessageBytes();
-        RawProducer raw = new RawProducer(
-                config.kafka(),
-                config.namespace().engineTransactionalId(config.slot()),
-                maxMessageBytes,
-                config.topics().partitions(),
-                positions);
+        RawProducer raw = topics.producer();
         producer = raw;
         raw.begin();
         steps.done(Step.FENCE);
-        Optional<Position> last = positions.lastWritten().map(PositionTopic.Written::dated);
+        Optional<Position> last = topics.lastPosition(ids);
         steps.done(Step.POSITION);
         // Read again: until the producer was fenced and the slot freed, a former holder could move both.
         SourceFacts facts = source.facts(last);
-        Position from = decide(facts, last, topicIds, raw);
+        Position from = decide(preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), raw)
+                .dated(progress.databaseNowMicros() / 1_000);
         source.markStarted();
-        source.storeRecordLimit(RawProducer.largestRecord(config.kafka(), maxMessageBytes));
+        source.storeRecordLimit(
+                RawProducer.largestRecord(config.kafka(), config.topics().maxMessageBytes()));
         steps.done(Step.JUDGE);
-        publication.begins(from.ties().publicationVersion());
+        // The server does not report skipped rows. The pre-flight of the next run judges the change.
+        watch.onPublicationChange(
+                from.ties().publicationVersion(),
+                () -> ended.complete("the publication was altered and is checked again"));
         stream(raw, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
         // An idle log would show only at the next beat that it flows.
         source.heartbeat();
@@ -163,7 +151,7 @@ final class EngineRun {
     }
 
     /** Completes when the run has ended by itself, with what ended it. */
-    CompletionStage<Optional<Throwable>> ended() {
+    CompletionStage<String> ended() {
         return ended;
     }
 
@@ -186,9 +174,6 @@ final class EngineRun {
             }
         } finally {
             closeProducer();
-            if (desk != null) {
-                desk.close();
-            }
         }
         return stopped;
     }
@@ -196,20 +181,6 @@ final class EngineRun {
     /** Whether Debezium was begun, which holds the slot until it has stopped. */
     boolean mayHoldSlot() {
         return stream != null;
-    }
-
-    /** Makes the topics of the engine, or only verifies them; gives the ids of the raw ones by name. */
-    static Map<String, String> ensureTopics(TailraceConfig config, boolean make) {
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
-        Map<String, Object> settings = ClientSettings.admin(config.kafka());
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, ADMIN_REQUEST_MS);
-        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_MS);
-        try (Admin admin = Clients.admin(settings)) {
-            TopicKeeper keeper = new TopicKeeper(admin, config.kafka().bootstrapServers(), make);
-            new AddedPartitions(admin, config).ensure(keeper, catalog.engine(), List.of());
-            return keeper.ids(
-                    List.of(catalog.rawEvents().name(), catalog.rawCommands().name()));
-        }
     }
 
     /** What can be judged before the position is known. A gap is judged with it, if there is one, to be written down there. */
@@ -220,74 +191,39 @@ final class EngineRun {
                 .toList();
     }
 
-    private Position decide(SourceFacts facts, Optional<Position> last, Map<String, String> topicIds, RawProducer raw)
-            throws SQLException {
-        String events = topicIds.getOrDefault(config.topicNames().rawEvents(), "");
-        String commands = topicIds.getOrDefault(config.topicNames().rawCommands(), "");
-        Start start = preflight.start(facts, last, events, commands);
-        List<Problem> problems = new ArrayList<>(preflight.problems(facts));
-        if (start instanceof Start.Refused refused) {
-            problems.addAll(refused.problems());
-        }
+    private Position decide(Assessment found, RawProducer raw) throws SQLException {
         // Gaps are stored: a log that has grown and a publication that is complete again look healthy.
-        Optional<String> logGap = first(problems, Gap.LOG);
+        Optional<String> logGap = found.gap(Gap.LOG);
         if (logGap.isPresent()) {
             source.storeRefusal(logGap.get());
         }
         // The publication of a wrong server says nothing about the position.
-        last.filter(position -> position.ties().refusal().isEmpty())
-                .filter(position -> preflight
-                        .despitePublication(facts, position, events, commands)
-                        .isPresent())
-                .flatMap(position -> first(problems, Gap.PUBLICATION)
-                        .map(position.ties()::refused)
-                        .map(position::tiedTo))
+        found.last()
+                .filter(last ->
+                        found.next().isPresent() && last.ties().refusal().isEmpty())
+                .flatMap(last ->
+                        found.gap(Gap.PUBLICATION).map(last.ties()::refused).map(last::tiedTo))
                 .ifPresent(raw::commit);
-        judge(problems);
-        if (start instanceof Start.Resume resume) {
-            retie(last.orElseThrow(), resume.from(), raw);
-            return resume.from();
+        judge(found.problems());
+        Position from = found.next().orElseThrow();
+        // Committed before the first row: from now on a missing position is a lost one, and changes compare with this
+        // publication.
+        if (found.last().filter(last -> last.ties().equals(from.ties())).isEmpty()) {
+            raw.commit(from);
         }
-        if (start instanceof Start.Seed seed) {
-            // Written down before the first row: from now on a missing position is a lost one.
-            raw.commit(seed.from());
-            return seed.from();
-        }
-        throw new IllegalStateException("refused without a problem");
-    }
-
-    private static Optional<String> first(List<Problem> problems, Gap gap) {
-        return problems.stream()
-                .filter(problem -> problem.gap() == gap)
-                .map(Problem::text)
-                .findFirst();
-    }
-
-    /** Commits a new version of the publication at once: the next change is compared with it. */
-    private void retie(Position last, Position from, RawProducer raw) {
-        String before = last.ties().publicationVersion();
-        if (before.equals(from.ties().publicationVersion())) {
-            return;
-        }
-        raw.commit(from);
-        if (!before.isEmpty()) {
-            LOG.warn(
-                    "Publication {} has a new owner or an altered table; the engine continues. If the table left the publication"
-                            + " in an earlier transaction, rows were skipped: tailrace engine recover --from-table --dry-run counts them",
-                    config.publication());
-        }
+        return from;
     }
 
     private void stream(RawProducer raw, Position from, Duration walSenderTimeout) {
-        CommittedOffsets.Desk laidDown = new CommittedOffsets.Desk(from);
-        desk = laidDown;
+
         BatchPublisher batches = new BatchPublisher(
                 new ChangeMapper(RawSettings.of(config, from.epoch())),
                 new ResumeCursor(from),
                 raw,
-                laidDown,
-                metrics,
-                watcher);
+                progress,
+                metrics::batch,
+                watcher,
+                System::nanoTime);
         publisher = batches;
         Properties settings = DebeziumSettings.of(
                 config.source(),
@@ -296,16 +232,16 @@ final class EngineRun {
                 config.publication(),
                 CommittedOffsets.class.getName(),
                 source.heartbeatQuery());
-        laidDown.options().forEach(settings::setProperty);
+
         // While the queue is full nothing else answers the server.
         settings.setProperty(
                 "status.update.interval.ms",
                 Long.toString(
                         shorter(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
-        metrics.runBegins();
-        LogStream log = new LogStream(from, settings, batches);
+        progress.runBegins();
+        LogStream log = new LogStream(batches::committed, settings, batches);
         stream = log;
-        var unused = log.ended().thenAccept(ended::complete);
+        var unused = log.ended().thenAccept(cause -> ended.complete(Causes.describe(cause)));
         log.start();
     }
 

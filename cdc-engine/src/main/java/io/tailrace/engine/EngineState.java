@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.EngineConfig;
+import io.tailrace.engine.publish.Progress;
 import java.time.Duration;
 import java.util.Objects;
 import org.slf4j.Logger;
@@ -9,7 +10,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The state of an engine. {@code become} is the only place where it changes; metric and log follow there. The supervisor's thread
+ * The state of an engine. {@code become} is the only place where it changes; progress and log follow there. The supervisor's thread
  * changes it, any thread may read.
  *
  * <pre>
@@ -28,19 +29,18 @@ final class EngineState {
     static final Duration SHORTEST_SILENCE = Duration.ofSeconds(15);
 
     private final String slot;
-    private final EngineMetrics metrics;
+    private final Progress progress;
     private final Duration silence;
 
     private volatile String heartbeatObstacle = "";
     private volatile Health state = new Health(Health.State.NEW, "");
 
     /** @param shortest less than that is no silence, however fast the heartbeat: {@link #SHORTEST_SILENCE} */
-    EngineState(String slot, EngineConfig config, EngineMetrics metrics, Duration shortest) {
+    EngineState(String slot, EngineConfig config, Progress progress, Duration shortest) {
         this.slot = Objects.requireNonNull(slot);
-        this.metrics = Objects.requireNonNull(metrics);
+        this.progress = Objects.requireNonNull(progress);
         Duration three = config.heartbeatInterval().multipliedBy(3);
         this.silence = three.compareTo(shortest) > 0 ? three : shortest;
-        metrics.stateOf(() -> health().state());
     }
 
     /** What the engine is doing. Ready means that something has come through the log within the last three heartbeats. */
@@ -49,7 +49,7 @@ final class EngineState {
         if (now.state() != Health.State.READY) {
             return now;
         }
-        Duration age = metrics.progressAge();
+        Duration age = progress.age();
         String obstacle = heartbeatObstacle;
         if (age.compareTo(silence) > 0) {
             return new Health(
@@ -64,7 +64,7 @@ final class EngineState {
             return new Health(
                     Health.State.READY, "slot %s: heartbeats cannot be written: %s".formatted(slot, obstacle));
         }
-        return metrics.heartbeatAge()
+        return progress.heartbeatAge()
                 .filter(behind -> behind.compareTo(silence) > 0)
                 .map(behind -> new Health(
                         Health.State.READY,
@@ -101,7 +101,7 @@ final class EngineState {
         Health before = state;
         Health after = new Health(next, detail);
         state = after;
-        metrics.becomes(next);
+        progress.active(next != Health.State.STANDBY && next != Health.State.STOPPED);
         if (before.equals(after) || (before.state() == next && next == Health.State.STARTING)) {
             return;
         }

@@ -1,13 +1,12 @@
 package io.tailrace.engine;
 
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.engine.publish.PositionTopic;
-import io.tailrace.engine.publish.RawProducer;
-import io.tailrace.engine.source.Preflight;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.source.Preflight.Problem;
 import io.tailrace.engine.source.Source;
 import java.sql.SQLException;
@@ -38,16 +37,14 @@ final class Rehearsal {
 
     private final TailraceConfig config;
     private final Source source;
-    private final Preflight preflight;
 
     private volatile boolean passed;
     private volatile long next = System.nanoTime();
     private @Nullable CompletableFuture<String> underWay;
 
-    Rehearsal(TailraceConfig config, Source source, Preflight preflight) {
+    Rehearsal(TailraceConfig config, Source source) {
         this.config = Objects.requireNonNull(config);
         this.source = Objects.requireNonNull(source);
-        this.preflight = Objects.requireNonNull(preflight);
     }
 
     /**
@@ -63,11 +60,8 @@ final class Rehearsal {
             return Optional.of(last.join());
         }
         if (last == null && !passed && System.nanoTime() - next >= 0) {
-            underWay = CompletableFuture.supplyAsync(this::run, task -> {
-                Thread thread = new Thread(task, "tailrace-rehearsal-" + config.slot());
-                thread.setDaemon(true);
-                thread.start();
-            });
+            underWay = CompletableFuture.supplyAsync(
+                    this::run, task -> Daemons.start("tailrace-rehearsal-" + config.slot(), task));
         }
         return Optional.empty();
     }
@@ -80,22 +74,11 @@ final class Rehearsal {
     private String run() {
         long began = System.nanoTime();
         try {
-            String problems = preflight.problems(source.facts()).stream()
-                    .map(Problem::text)
-                    .collect(Collectors.joining("; "));
+            String problems = source.problems().stream().map(Problem::text).collect(Collectors.joining("; "));
             if (problems.isEmpty()) {
-                EngineRun.ensureTopics(config, false);
-                PositionTopic positions =
-                        new PositionTopic(config.kafka(), config.topicNames().positions(), config.slot());
-                var unused = positions.last();
-                // It is not begun, so it fences nobody.
-                new RawProducer(
-                                config.kafka(),
-                                config.namespace().engineTransactionalId(config.slot()),
-                                config.topics().maxMessageBytes(),
-                                config.topics().partitions(),
-                                positions)
-                        .close();
+                EngineTopics topics = new EngineTopics(config);
+                var unused = topics.lastPosition(topics.ensure(false));
+                topics.producer().close();
                 passed = true;
                 LOG.info(
                         "Ready to take over: slot={} tookMs={}",

@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.source.SlotFigures;
 import io.tailrace.engine.source.Source;
 import java.sql.SQLException;
@@ -60,7 +61,16 @@ final class Silence {
      * @param arrived whether anything has come through this run
      * @param slot what the server says; empty when it does not answer
      */
-    record Run(Duration heartbeatAge, Duration progressAge, boolean arrived, Optional<SlotFigures> slot) {}
+    record Run(Duration heartbeatAge, Duration progressAge, boolean arrived, Optional<SlotFigures> slot) {
+
+        static Run of(Progress progress) {
+            return new Run(
+                    progress.heartbeatAge().orElse(Duration.ZERO),
+                    progress.age(),
+                    progress.hasArrived(),
+                    progress.slot());
+        }
+    }
 
     /** Takes a look; says why the run is to be ended, or nothing. */
     Optional<String> look(Run run, long nowNanos) {

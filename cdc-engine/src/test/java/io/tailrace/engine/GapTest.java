@@ -2,17 +2,24 @@ package io.tailrace.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.PositionTopic;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.recover.Order;
 import io.tailrace.engine.recover.Order.Way;
 import io.tailrace.engine.recover.Report;
 import io.tailrace.engine.source.Position;
+import io.tailrace.schema.CapturedColumns;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -23,6 +30,7 @@ import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Gaps that neither the slot nor the dates of the rows show. */
@@ -50,8 +58,8 @@ class GapTest {
     void theBacklogOfALaggingEngineIsRecovered(Stack stack) throws Exception {
         TailraceConfig config = withAnExpiredRecord(stack);
         rewritePosition(config, last -> {
-            assertThat(last.readUpToMs()).isPositive();
-            return last.readUpTo(last.readUpToMs() - Duration.ofDays(5).toMillis());
+            assertThat(last.past().readUpToMs()).isPositive();
+            return last.readUpTo(last.past().readUpToMs() - Duration.ofDays(5).toMillis());
         });
         stack.execute(
                 EngineFixture.dropSlot(config.slot()),
@@ -71,8 +79,81 @@ class GapTest {
                 alter + " ADD TABLE tailrace.outbox");
         RefusalTest.assertRefused(stack, config, "was altered since the last position", "recover --from-table");
         assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
-        stack.execute(alter + " OWNER TO pg_database_owner");
-        assertThat(new EngineOperations(config).refusals()).isEmpty();
+        EngineOperations operations = new EngineOperations(config);
+        for (List<String> gap : List.of(
+                List.of(
+                        alter + " SET (publish = '')",
+                        alter + " SET (publish = 'insert')",
+                        alter + " OWNER TO pg_database_owner"),
+                List.of(
+                        alter + " DROP TABLE tailrace.outbox",
+                        "ALTER TABLE tailrace.outbox ALTER COLUMN user_id TYPE text; " + alter
+                                + " ADD TABLE tailrace.outbox"))) {
+            stack.execute(gap.toArray(String[]::new));
+            assertThat(operations.refusals()).singleElement().asString().contains("was altered", "--accept-gap");
+            recover(config, Way.ACCEPT_GAP);
+        }
+        assertThat(operations.refusals()).isEmpty();
+    }
+
+    @Tag("ci")
+    @Test
+    void partitioningDoesNotHideAnEarlierGap(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        String alter = "ALTER PUBLICATION " + config.publication();
+        String add = " ADD TABLE tailrace.outbox (" + String.join(", ", CapturedColumns.OUTBOX) + ")";
+        stack.execute(alter + " DROP TABLE tailrace.outbox", alter + add);
+        try (Connection connection = stack.connect()) {
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, Ownership.of(config.namespace(), stack.database()));
+        }
+
+        assertThat(new EngineOperations(config).refusals())
+                .singleElement()
+                .asString()
+                .contains("was altered");
+    }
+
+    @Tag("ci")
+    @Test
+    void eventsThatShareAnIdAreCountedWithoutTheExpiredOne(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        String twin =
+                "INSERT INTO tailrace.outbox (id, event_name, ordering_key, occurred_at) SELECT id, '%s', 'k', %s FROM tailrace.outbox WHERE event_name = 'a.published'";
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.execute(twin.formatted("a.captured", "now()"));
+            names(stack, 1);
+        }
+        RefusalTest.awaitNobody(stack);
+        stack.execute(
+                EngineFixture.dropSlot(config.slot()),
+                twin.formatted("a.missed", "occurred_at"),
+                "UPDATE tailrace.outbox SET payload = '1' WHERE event_name = 'a.captured'");
+
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
+        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isZero();
+        assertThat(names(stack, 2)).containsExactly("a.captured", "a.missed");
+    }
+
+    @Tag("ci")
+    @Test
+    void aTransactionThatWasOpenForDaysIsRecovered(Stack stack) throws Exception {
+        TailraceConfig config = withAnExpiredRecord(stack);
+        Duration days = Duration.ofDays(3);
+        try (Connection open = stack.connect()) {
+            open.setAutoCommit(false);
+            EngineFixture.query(open, DATED.formatted("a.late", "now") + " RETURNING id");
+            rewritePosition(config, last -> last.readUpTo(last.past().readUpToMs() + days.toMillis()));
+            stack.execute(EngineFixture.dropSlot(config.slot()));
+            open.commit();
+        }
+
+        Report report = new EngineOperations(config)
+                .recover(
+                        new Order(Way.FROM_TABLE, false, Optional.empty(), "operator", ""),
+                        Clock.offset(Clock.systemUTC(), days),
+                        line -> {});
+
+        assertThat(report.publishedEvents()).isEqualTo(1);
     }
 
     @Test
@@ -91,6 +172,20 @@ class GapTest {
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
             fixture.awaitState(Health.State.READY);
             assertThat(names(stack, 1)).containsExactly("a.meanwhile");
+        }
+    }
+
+    @Tag("ci")
+    @Test
+    void heartbeatsAdvanceTheTimeOfTheOldestOpenTransaction(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        EngineTopics topics = new EngineTopics(EngineFixture.config(stack));
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            fixture.awaitState(Health.State.READY);
+            EngineTopics.Ids ids = topics.ids();
+            long first = topics.lastPosition(ids).orElseThrow().past().readUpToMs();
+            await().atMost(EngineFixture.PATIENCE)
+                    .until(() -> topics.lastPosition(ids).orElseThrow().past().openSinceMs() > first);
         }
     }
 

@@ -3,9 +3,13 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Clock;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The engine's metrics and the table in the reference, name by name. */
@@ -16,7 +20,12 @@ class MetricNamesTest {
     @Test
     void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        var unused = new EngineMetrics(registry, "slot", Clock.systemUTC());
+        var unused = new EngineMetrics(
+                registry,
+                "slot",
+                new Progress(Clock.systemUTC(), Optional::empty),
+                () -> new Health(Health.State.NEW, ""));
+        
 
         MetricsReference.assertListed("Engine", registry);
         ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));

@@ -3,9 +3,9 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.Silence.Run;
+import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.source.SlotFigures;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -132,7 +132,7 @@ class SilenceTest {
 
     private static final class Bench {
 
-        private final EngineMetrics metrics = new EngineMetrics(new SimpleMeterRegistry(), "slot", Clock.systemUTC());
+        private final Progress progress = new Progress(Clock.systemUTC(), Optional::empty);
         private final EngineState state;
         private final Silence silence;
         private String obstacle = "";
@@ -142,7 +142,7 @@ class SilenceTest {
             state = new EngineState(
                     "slot",
                     EngineFixture.config("app", "app", 1, "nowhere:9092").engine(),
-                    metrics,
+                    progress,
                     EngineState.SHORTEST_SILENCE);
             state.become(Health.State.READY, "");
             silence = new Silence("slot", Duration.ofSeconds(15), this::write, state);

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.debezium.config.Configuration;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.log.CommittedOffsets;
 import io.tailrace.engine.log.DebeziumSettings;
 import io.tailrace.engine.log.LogStream;
 import io.tailrace.engine.log.LogTask;
-import io.tailrace.engine.publish.CommittedOffsets;
 import io.tailrace.engine.source.Position;
+import io.tailrace.engine.source.Preflight;
 import io.tailrace.engine.source.Source;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceFacts;
@@ -28,7 +29,7 @@ class StreamStartTest {
     void anotherTimelineAndAMissingOrNewSlotEndTheRun(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
-        Source source = new Source(new SourceConnections(config.source()), EngineOperations.preflight(config));
+        Source source = new Source(new SourceConnections(config.source()), Preflight.of(config));
         SourceFacts facts = source.facts();
         Position from = Position.seed(
                 facts.systemId(),
@@ -73,16 +74,14 @@ class StreamStartTest {
 
     private static String failure(TailraceConfig config, Position from) throws Exception {
         Properties settings = settings(config);
-        try (CommittedOffsets.Desk desk = new CommittedOffsets.Desk(from)) {
-            settings.putAll(desk.options());
-            LogStream stream = new LogStream(from, settings, changes -> false);
-            stream.start();
-            try {
-                return Causes.describe(
-                        stream.ended().toCompletableFuture().get(EngineFixture.PATIENCE.toSeconds(), TimeUnit.SECONDS));
-            } finally {
-                stream.stop(EngineFixture.PATIENCE);
-            }
+
+        LogStream stream = new LogStream(() -> from, settings, changes -> false);
+        stream.start();
+        try {
+            return Causes.describe(
+                    stream.ended().toCompletableFuture().get(EngineFixture.PATIENCE.toSeconds(), TimeUnit.SECONDS));
+        } finally {
+            stream.stop(EngineFixture.PATIENCE);
         }
     }
 }

@@ -148,6 +148,8 @@ class TableChangesTest {
         // PostgreSQL lets the type of a published column be changed only while it is not published: in one transaction.
         String widen = """
                 BEGIN;
+                DO $$ BEGIN EXECUTE format('COMMENT ON PUBLICATION %1$s IS %%L',
+                    (SELECT string_agg(oid || '/' || xmin, ' ') FROM pg_publication_rel)); END $$;
                 ALTER PUBLICATION %1$s DROP TABLE tailrace.outbox;
                 ALTER TABLE tailrace.outbox ALTER COLUMN event_version TYPE bigint, ALTER COLUMN user_id TYPE varchar(900);
                 ALTER PUBLICATION %1$s ADD TABLE tailrace.outbox (%2$s);

@@ -1,159 +1,151 @@
 package io.tailrace.schema;
 
+import static io.tailrace.schema.Difference.ABSENT;
+
 import io.tailrace.contract.name.TableNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.Set;
 
-/** Compares a publication with what the capture relies on; a table or an INSERT that it lacks would be a silent gap. */
-final class PublicationCheck {
+/** Compares a publication with what the capture needs, for {@code db check}, {@code db migrate} and the engine. */
+public final class PublicationCheck {
 
-    /** Reads catalogs only. Parameter: the publication. */
-    private static final String PROPERTIES = """
-            SELECT pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot, puballtables,
-                EXISTS (SELECT FROM pg_catalog.pg_publication_namespace s WHERE s.pnpubid = p.oid)
-            FROM pg_catalog.pg_publication p WHERE pubname = ?""";
+    private static final String PUBLISHED = "published";
 
-    /** One row for each table and column; the column is null when the table has no column list. */
-    private static final String COLUMNS = """
-            SELECT n.nspname, c.relname, r.prqual IS NOT NULL, a.attname
-            FROM pg_catalog.pg_publication p
-            JOIN pg_catalog.pg_publication_rel r ON r.prpubid = p.oid
-            JOIN pg_catalog.pg_class c ON c.oid = r.prrelid
-            JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-            LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (r.prattrs::int2[])
-            WHERE p.pubname = ? ORDER BY a.attnum""";
+    /** What a difference does to the capture. */
+    public enum Effect {
+        /** The server skips rows and does not report it. */
+        SKIPS_ROWS,
+        /** The engine would read incomplete rows, or changes that are not Tailrace's. */
+        WRONG_CONTENT,
+        /** The server sends columns that the engine ignores. */
+        WASTE
+    }
 
-    private record Published(String schema, String table, boolean filtered, List<String> columns) {}
+    /** @param problem completes the sentence "The publication ..." */
+    public record Finding(Effect effect, String problem, Difference difference) {}
 
     private final TableNames tables;
-    private final String publication;
-    private final List<Difference> found = new ArrayList<>();
+    private final String quotedName;
+    private final List<Finding> findings = new ArrayList<>();
 
-    private PublicationCheck(TableNames tables, String publication) {
+    private PublicationCheck(TableNames tables, String name) {
         this.tables = tables;
-        this.publication = publication;
+        this.quotedName = TableNames.quoted(name);
     }
 
-    static boolean exists(Connection connection, String publication) throws SQLException {
-        return Jdbc.exists(connection, "SELECT FROM pg_catalog.pg_publication WHERE pubname = ?", publication);
+    static boolean exists(Connection connection, String name) throws SQLException {
+        return Publication.read(connection, name).isPresent();
     }
 
-    static List<Difference> of(Connection connection, TableNames tables, String publication) throws SQLException {
-        PublicationCheck check = new PublicationCheck(tables, publication);
-        if (!exists(connection, publication)) {
-            check.add(
-                    "the publication",
-                    "present",
-                    Difference.ABSENT,
-                    "rows committed meanwhile are not published; run tailrace db migrate, which creates it or prints the steps");
-            return check.found;
+    static List<Difference> of(Connection connection, TableNames tables, String name) throws SQLException {
+        Optional<Publication> found = Publication.read(connection, name);
+        if (found.isEmpty()) {
+            return List.of(
+                    new Difference(
+                            "publication " + TableNames.quoted(name),
+                            "the publication",
+                            "present",
+                            ABSENT,
+                            "rows committed meanwhile are not published; run tailrace db migrate, which creates it or prints the steps"));
         }
-        check.properties(connection);
-        check.tables(connection);
-        return check.found;
+        return findings(found.get(), tables, name).stream()
+                .map(Finding::difference)
+                .toList();
     }
 
-    private void properties(Connection connection) throws SQLException {
-        Map<String, Boolean> actual = Jdbc.first(
-                        connection,
-                        PROPERTIES,
-                        row -> {
-                            Map<String, Boolean> read = new LinkedHashMap<>();
-                            read.put("insert", row.getBoolean(1));
-                            read.put("update", row.getBoolean(2));
-                            read.put("delete", row.getBoolean(3));
-                            read.put("truncate", row.getBoolean(4));
-                            read.put("publish_via_partition_root", row.getBoolean(5));
-                            read.put("FOR ALL TABLES", row.getBoolean(6));
-                            read.put("FOR TABLES IN SCHEMA", row.getBoolean(7));
-                            return read;
-                        },
-                        publication)
-                .orElseThrow();
-        actual.forEach((property, value) -> {
-            boolean wanted = property.equals("insert") || property.equals("publish_via_partition_root");
-            if (value != wanted) {
-                String fix = property.startsWith("FOR ")
-                        ? "while nothing is written, drop the publication and run tailrace db migrate, which creates it or prints the steps"
-                        : "ALTER PUBLICATION " + TableNames.quoted(publication)
-                                + " SET (publish = 'insert', publish_via_partition_root = true)";
-                add(property, String.valueOf(wanted), String.valueOf(value), fix);
-            }
-        });
+    /** Empty if the publication is as the migration creates it. */
+    public static List<Finding> findings(Publication found, TableNames tables, String name) {
+        PublicationCheck check = new PublicationCheck(tables, name);
+        check.options(found.options());
+        check.table(found, tables.outbox(), CapturedColumns.OUTBOX);
+        check.table(found, tables.internalCommand(), CapturedColumns.COMMAND);
+        found.tables().stream().filter(table -> !table.isCaptured(tables)).forEach(check::foreignTable);
+        return check.findings;
     }
 
-    private void tables(Connection connection) throws SQLException {
-        Map<String, Published> actual = new HashMap<>();
-        Jdbc.list(
-                connection,
-                COLUMNS,
-                row -> {
-                    Published table = actual.computeIfAbsent(
-                            row.getString(1) + "." + row.getString(2),
-                            key -> new Published("", "", false, new ArrayList<>()));
-                    Published read =
-                            new Published(row.getString(1), row.getString(2), row.getBoolean(3), table.columns());
-                    String column = row.getString(4);
-                    if (column != null) {
-                        read.columns().add(column);
-                    }
-                    return actual.put(read.schema() + "." + read.table(), read);
-                },
-                publication);
-        table(actual.remove(tables.schema() + "." + tables.outbox()), tables.outbox(), CapturedColumns.OUTBOX);
-        table(
-                actual.remove(tables.schema() + "." + tables.internalCommand()),
-                tables.internalCommand(),
-                CapturedColumns.COMMAND);
-        actual.values()
-                .forEach(other -> add(
-                        "table " + TableNames.quoted(other.schema()) + "." + TableNames.quoted(other.table()),
-                        Difference.ABSENT,
-                        "published",
-                        "ALTER PUBLICATION " + TableNames.quoted(publication) + " DROP TABLE "
-                                + TableNames.quoted(other.schema()) + "." + TableNames.quoted(other.table())));
-    }
-
-    private void table(@Nullable Published actual, String name, List<String> wanted) {
-        String table = "table " + tables.qualified(name);
-        if (actual == null) {
-            add(table, "published", Difference.ABSENT, setTables());
-            return;
-        }
-        if (actual.filtered()) {
-            add("row filter of " + table, Difference.ABSENT, "present", setTables());
-        }
-        if (actual.columns().isEmpty()) {
-            add("column list of " + table, String.join(", ", wanted), "all columns", setTables());
-            return;
-        }
-        wanted.stream()
-                .filter(column -> !actual.columns().contains(column))
-                .forEach(column ->
-                        add("column " + column + " of " + table, "published", Difference.ABSENT, setTables()));
-        actual.columns().stream()
-                .filter(column -> !wanted.contains(column))
-                .forEach(column ->
-                        add("column " + column + " of " + table, Difference.ABSENT, "published", setTables()));
-    }
-
-    private String setTables() {
-        return "ALTER PUBLICATION %s SET TABLE %s (%s), %s (%s)"
+    /** The captured tables with their columns, as CREATE PUBLICATION takes them. */
+    public static String tableList(TableNames tables) {
+        return "%s (%s), %s (%s)"
                 .formatted(
-                        TableNames.quoted(publication),
                         tables.qualified(tables.outbox()),
                         String.join(", ", CapturedColumns.OUTBOX),
                         tables.qualified(tables.internalCommand()),
                         String.join(", ", CapturedColumns.COMMAND));
     }
 
-    private void add(String what, String expected, String actual, String fix) {
-        found.add(new Difference("publication " + TableNames.quoted(publication), what, expected, actual, fix));
+    private void options(Set<String> on) {
+        String onlyInsert = alter("SET (publish = 'insert')");
+        if (!on.contains("insert")) {
+            add(Effect.SKIPS_ROWS, "does not publish INSERT", "insert", "true", "false", onlyInsert);
+        }
+        for (String option : List.of("update", "delete", "truncate")) {
+            if (on.contains(option)) {
+                add(Effect.WRONG_CONTENT, "publishes more than INSERT", option, "false", "true", onlyInsert);
+            }
+        }
+        String viaRoot = "publish_via_partition_root";
+        if (!on.contains(viaRoot)) {
+            String fix = alter("SET (" + viaRoot + " = true)");
+            add(Effect.SKIPS_ROWS, "does not publish partitions as their root table", viaRoot, "true", "false", fix);
+        }
+        for (String option : List.of("FOR ALL TABLES", "FOR TABLES IN SCHEMA")) {
+            if (on.contains(option)) {
+                String fix = "DROP PUBLICATION " + quotedName
+                        + " while nothing is written, then tailrace db migrate, which creates it or prints the steps";
+                add(Effect.WRONG_CONTENT, "is " + option, option, "false", "true", fix);
+            }
+        }
+    }
+
+    private void table(Publication found, String name, List<String> wanted) {
+        String table = tables.qualified(name);
+        String of = " of table " + table;
+        String fix = alter("SET TABLE " + tableList(tables));
+        Optional<Publication.Table> entry = found.tables().stream()
+                .filter(each -> each.isCaptured(tables) && each.name().equals(name))
+                .findAny();
+        if (entry.isEmpty()) {
+            add(Effect.SKIPS_ROWS, "does not publish " + table, "table " + table, PUBLISHED, ABSENT, fix);
+            return;
+        }
+        if (entry.get().filtered()) {
+            add(Effect.SKIPS_ROWS, "filters the rows of " + table, "row filter" + of, ABSENT, "present", fix);
+        }
+        List<String> columns = entry.get().columns();
+        String waste = "publishes columns that are not captured";
+        if (columns.isEmpty()) {
+            add(Effect.WASTE, waste, "column list" + of, String.join(", ", wanted), "all columns", fix);
+            return;
+        }
+        List<String> missing = wanted.stream()
+                .filter(column -> !columns.contains(column))
+                .sorted()
+                .toList();
+        String incomplete = "leaves out columns of %s that are captured: %s. Rows captured meanwhile lack them"
+                .formatted(table, String.join(", ", missing));
+        missing.forEach(
+                column -> add(Effect.WRONG_CONTENT, incomplete, "column " + column + of, PUBLISHED, ABSENT, fix));
+        columns.stream()
+                .filter(column -> !wanted.contains(column))
+                .forEach(column -> add(Effect.WASTE, waste, "column " + column + of, ABSENT, PUBLISHED, fix));
+    }
+
+    private void foreignTable(Publication.Table table) {
+        String name = TableNames.quoted(table.schema()) + "." + TableNames.quoted(table.name());
+        String problem = "also publishes %s.%s, which is not a captured table".formatted(table.schema(), table.name());
+        add(Effect.WRONG_CONTENT, problem, "table " + name, ABSENT, PUBLISHED, alter("DROP TABLE " + name));
+    }
+
+    private String alter(String change) {
+        return "ALTER PUBLICATION " + quotedName + " " + change;
+    }
+
+    private void add(Effect effect, String problem, String what, String expected, String actual, String fix) {
+        findings.add(
+                new Finding(effect, problem, new Difference("publication " + quotedName, what, expected, actual, fix)));
     }
 }

@@ -78,6 +78,15 @@ BEGIN
     END LOOP;
 END
 $sql$;
+-- The catalogs keep no history. The comment shows the engine that the entries which it knows lasted until this transaction.
+DO $sql$
+BEGIN
+    EXECUTE (SELECT pg_catalog.format('COMMENT ON PUBLICATION %I IS %L', p.pubname,
+            'Replaced without a gap: ' || pg_catalog.string_agg(pg_catalog.format('%s/%s', r.oid, r.xmin), ' '))
+        FROM pg_catalog.pg_publication p LEFT JOIN pg_catalog.pg_publication_rel r ON r.prpubid = p.oid
+        WHERE p.pubname = ${publication_text} GROUP BY p.pubname);
+END
+$sql$;
 ALTER PUBLICATION ${publication} SET TABLE
     ${outbox} (${outbox_columns}),
     ${command} (${command_columns});

@@ -1,8 +1,6 @@
 package io.tailrace.postgres;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -53,12 +51,6 @@ public final class AdvisoryLocks {
     }
 
     private static boolean call(Connection connection, String function, String name) throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement("SELECT " + function + "(hashtextextended(?, 0))")) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
+        return Sql.isTrue(connection, "SELECT " + function + "(hashtextextended(?, 0))", name);
     }
 }

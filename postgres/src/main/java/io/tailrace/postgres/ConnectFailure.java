@@ -36,6 +36,7 @@ public final class ConnectFailure extends SQLException {
             "give the engine PostgreSQL's own address in source.host and source.port; the other parts may use the pooler";
 
     private final String reason;
+    private boolean pooler;
 
     private ConnectFailure(SourceConfig source, String reason, String state, @Nullable Throwable cause) {
         super("PostgreSQL at %s:%s %s".formatted(source.host(), source.port(), reason), state, cause);
@@ -62,15 +63,17 @@ public final class ConnectFailure extends SQLException {
 
     /** Whether an engine's session was refused because the address is a pooler's. */
     public boolean isPooler() {
-        return reason.endsWith(DIRECT);
+        return pooler;
     }
 
     static ConnectFailure pooler(SourceConfig source, String evidence) {
-        return new ConnectFailure(
+        ConnectFailure failure = new ConnectFailure(
                 source,
                 "is a pooler that the engine cannot use: %s. Fix: %s".formatted(evidence, DIRECT),
                 REFUSED,
                 null);
+        failure.pooler = true;
+        return failure;
     }
 
     static ConnectFailure unusable(SourceConfig source, String why) {

@@ -61,7 +61,7 @@ class ArchitectureTest {
             Map.entry("schema", Set.of("contract")),
             Map.entry("postgres", Set.of("contract")),
             Map.entry("broker", Set.of("contract")),
-            Map.entry("engine", Set.of("contract", "postgres", "broker")),
+            Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
             Map.entry("router", Set.of("contract", "broker")),
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("testing", Set.of("contract", "client", "executor")),

@@ -2,6 +2,7 @@ package io.tailrace.engine.capture;
 
 import io.tailrace.engine.log.LogPoint;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * One change as it came out of the log.
@@ -9,8 +10,13 @@ import java.util.Optional;
  * @param at where it stood
  * @param what it is
  * @param record what goes to Kafka; empty for heartbeats and for what is nobody's
+ * @param oldestOpenXid of a heartbeat: the oldest transaction that was open when it was written
  */
-public record Captured(LogPoint at, What what, Optional<RawRecord> record) {
+public record Captured(LogPoint at, What what, Optional<RawRecord> record, OptionalLong oldestOpenXid) {
+
+    public Captured(LogPoint at, What what, Optional<RawRecord> record) {
+        this(at, what, record, OptionalLong.empty());
+    }
 
     /** What came out of the log. */
     public enum What {

@@ -13,6 +13,9 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Decoded changes to what they are to Tailrace. No JSON is made or read but the row's own headers. Not thread-safe: one mapper for one
@@ -33,6 +36,7 @@ public final class ChangeMapper {
     private final ControlMapper controls;
     private final MessageMapper messages;
     private final Surprises surprises;
+    private final Pattern heartbeat;
     /** None for the columns of a table that is not ours. */
     private final Map<Columns, Optional<RowMapper>> rows = new IdentityHashMap<>();
 
@@ -49,6 +53,8 @@ public final class ChangeMapper {
         this.surprises = new Surprises(settings.slot(), settings.mode());
         this.controls = new ControlMapper(settings, surprises);
         this.messages = new MessageMapper(settings);
+        // A heartbeat of release 0.1.0 has only the slot.
+        this.heartbeat = Pattern.compile(Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?");
     }
 
     /** What a change is; never throws for what a row holds. */
@@ -66,7 +72,7 @@ public final class ChangeMapper {
             if (rows.size() >= MOST_SHAPES) {
                 rows.clear();
             }
-            known = CapturedColumns.kindOf(columns).map(kind -> new RowMapper(settings, kind, columns));
+            known = RowMapper.of(settings, columns);
             rows.put(columns, known);
         }
         if (known.isEmpty()) {
@@ -76,7 +82,7 @@ public final class ChangeMapper {
         if (mapper.kind() == Kind.EVENT) {
             surprises.event(OutboxMode.TABLE);
         }
-        return new Captured(at, What.ROW, Optional.of(mapper.map(change.values(), ceTime(at), xid(at))));
+        return new Captured(at, What.ROW, Optional.of(mapper.map(change.values(), new Problem(), ceTime(at), xid(at))));
     }
 
     private Captured message(Change message) {
@@ -98,12 +104,19 @@ public final class ChangeMapper {
                 Optional<RawRecord> record = controls.map(bytes, ceTime(at), xid(at));
                 yield new Captured(at, record.isPresent() ? What.CONTROL : What.OTHER, record);
             }
-            case Source.HEARTBEAT_PREFIX -> {
-                boolean ours = new String(bytes, StandardCharsets.UTF_8).equals(settings.slot());
-                yield new Captured(at, ours ? What.HEARTBEAT : What.OTHER, Optional.empty());
-            }
+            case Source.HEARTBEAT_PREFIX -> heartbeat(at, bytes);
             default -> new Captured(at, What.OTHER, Optional.empty());
         };
+    }
+
+    private Captured heartbeat(LogPoint at, byte[] content) {
+        Matcher parts = heartbeat.matcher(new String(content, StandardCharsets.UTF_8));
+        if (!parts.matches()) {
+            return new Captured(at, What.OTHER, Optional.empty());
+        }
+        OptionalLong oldest =
+                parts.group(1) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(parts.group(1)));
+        return new Captured(at, What.HEARTBEAT, Optional.empty(), oldest);
     }
 
     private Captured event(LogPoint at, byte[] content) {

@@ -11,11 +11,11 @@ import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorTrail;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 
 /**
  * An act on a command, or on a subscription's row of an event, as the SQL functions write it into the log, to a raw record. Any login role
@@ -89,7 +89,7 @@ final class ControlMapper {
     /** Why the functions cannot have written it; empty when they can. */
     private static String problem(Map<String, JsonNode> json) {
         if (text(json, "act").isEmpty()
-                || text(json, "id").filter(ControlMapper::isRowId).isEmpty()) {
+                || !MessageMapper.isUuid(text(json, "id").orElse("").getBytes(StandardCharsets.UTF_8))) {
             return "it needs act and id, a UUID";
         }
         for (Map.Entry<String, Integer> field : LONGEST.entrySet()) {
@@ -131,14 +131,6 @@ final class ControlMapper {
     private static Optional<String> text(Map<String, JsonNode> json, String name) {
         JsonNode value = json.get(name);
         return value != null && value.isTextual() ? Optional.of(value.textValue()) : Optional.empty();
-    }
-
-    private static boolean isRowId(String text) {
-        try {
-            return UUID.fromString(text).toString().equals(text);
-        } catch (IllegalArgumentException none) {
-            return false;
-        }
     }
 
     private static Optional<Long> number(Map<String, JsonNode> json, String name) {

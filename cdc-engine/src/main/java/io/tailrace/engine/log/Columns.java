@@ -2,15 +2,22 @@ package io.tailrace.engine.log;
 
 import io.debezium.connector.postgresql.connection.ReplicationMessage.Column;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The columns of a table as the log names them, in its order. One object for all rows until the table changes. */
 public final class Columns {
 
     private final String[] names;
+    private final Map<String, Integer> indexes = new HashMap<>();
 
     private Columns(String[] names) {
         this.names = names;
+        for (int i = 0; i < names.length; i++) {
+            // Interned, so that a look-up by a constant compares no characters.
+            indexes.put(names[i].intern(), i);
+        }
     }
 
     static Columns of(List<Column> row) {
@@ -20,11 +27,6 @@ public final class Columns {
     /** Columns of these names. */
     public static Columns named(Collection<String> names) {
         return new Columns(names.toArray(String[]::new));
-    }
-
-    /** Their names, in order. */
-    public List<String> names() {
-        return List.of(names);
     }
 
     /** Whether a row has these columns. */
@@ -42,11 +44,6 @@ public final class Columns {
 
     /** Where a column stands; -1 when there is none of that name. */
     public int index(String name) {
-        for (int i = 0; i < names.length; i++) {
-            if (names[i].equals(name)) {
-                return i;
-            }
-        }
-        return -1;
+        return indexes.getOrDefault(name, -1);
     }
 }

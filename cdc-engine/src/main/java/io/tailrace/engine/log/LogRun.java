@@ -7,8 +7,10 @@ import java.net.SocketException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +27,8 @@ final class LogRun implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogRun.class);
 
-    private static final String NUMBER = "driver.socketFactoryArg";
+    /** The option with the number of the run. */
+    static final String NUMBER = "offset.storage.tailrace.run";
 
     private static final Map<String, LogRun> RUNS = new ConcurrentHashMap<>();
 
@@ -34,52 +37,39 @@ final class LogRun implements AutoCloseable {
     private final String number = Long.toString(NUMBERS.incrementAndGet());
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean cut;
-    private volatile boolean readEnough;
-    private final Position from;
-    private volatile @Nullable ChangeQueue queue;
+    private final CompletableFuture<Boolean> readEnough = new CompletableFuture<>();
+    private final Supplier<Position> committed;
 
-    LogRun(Position from) {
-        this.from = from;
+    LogRun(Supplier<Position> committed) {
+        this.committed = committed;
         RUNS.put(number, this);
     }
 
-    /** The run of a number; none when it is over. */
-    static Optional<LogRun> numbered(String number) {
-        return Optional.ofNullable(RUNS.get(number));
-    }
-
-    /** The run that these options of Debezium lead to. */
-    static LogRun of(Map<String, String> options) {
-        return numbered(options.getOrDefault(NUMBER, ""))
-                .orElseThrow(() -> new IllegalStateException("the run is over"));
+    /** @throws IllegalStateException if that run is over */
+    static LogRun numbered(@Nullable Object number) {
+        return Optional.ofNullable(RUNS.get(String.valueOf(number)))
+                .orElseThrow(() -> new IllegalStateException("run " + number + " is over"));
     }
 
     /** The options that lead here. */
     Map<String, String> options() {
-        return Map.of("driver.socketFactory", RunSockets.class.getName(), NUMBER, number);
+        return Map.of(
+                "driver.socketFactory", RunSockets.class.getName(), "driver.socketFactoryArg", number, NUMBER, number);
     }
 
-    /** Where the run begins. */
-    Position from() {
-        return from;
+    /** The last position that Kafka has committed. */
+    Position committed() {
+        return committed.get();
     }
 
     /** The queue that the run reads into. */
-    void readsInto(ChangeQueue made) {
-        queue = made;
-        // Between the look at the queue and its entry.
-        if (readEnough) {
-            made.close();
-        }
+    void readsInto(ChangeQueue queue) {
+        var unused = readEnough.thenRun(queue::close);
     }
 
     /** Lets go of the reader, which comes no further. Before Debezium is stopped, for it waits for its reader first. */
     void endReading() {
-        readEnough = true;
-        ChangeQueue made = queue;
-        if (made != null) {
-            made.close();
-        }
+        readEnough.complete(true);
     }
 
     Socket socket() throws SocketException {

@@ -4,6 +4,7 @@ import io.debezium.embedded.Connect;
 import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.RecordChangeEvent;
 import io.debezium.engine.format.ChangeEventFormat;
+import io.tailrace.contract.Daemons;
 import io.tailrace.engine.source.Position;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,20 +40,19 @@ public final class LogStream {
     /**
      * A run that has not begun.
      *
-     * @param from where it begins; the offset store must show the same position
+     * @param committed the last position in Kafka: the run begins there, and the slot is confirmed up to it
      * @param settings from {@link DebeziumSettings}
      */
-    public LogStream(Position from, Properties settings, ChangeSink sink) {
+    public LogStream(Supplier<Position> committed, Properties settings, ChangeSink sink) {
         this.sink = Objects.requireNonNull(sink);
-        this.run = new LogRun(from);
+        this.run = new LogRun(committed);
         settings.putAll(run.options());
         this.debezium = DebeziumEngine.create(ChangeEventFormat.of(Connect.class))
                 .using(settings)
                 .using(this::completed)
                 .notifying(this::take)
                 .build();
-        this.thread = new Thread(this::run, "tailrace-log-" + from.slot());
-        this.thread.setDaemon(true);
+        this.thread = Daemons.thread("tailrace-log-" + committed.get().slot(), this::run);
     }
 
     /** Begins. */
@@ -72,9 +73,7 @@ public final class LogStream {
     public boolean stop(Duration patience) throws InterruptedException {
         long deadline = System.nanoTime() + patience.toNanos();
         // Closing waits for Debezium's threads, for longer than there may be time; so it waits on a thread of its own.
-        Thread closer = new Thread(() -> close(deadline), thread.getName() + "-stop");
-        closer.setDaemon(true);
-        closer.start();
+        Thread closer = Daemons.start(thread.getName() + "-stop", () -> close(deadline));
         closer.join(Math.max(1, patience.toMillis() / 2));
         if (closer.isAlive()) {
             LOG.info("Debezium does not stop in order; its connections are closed: thread={}", thread.getName());

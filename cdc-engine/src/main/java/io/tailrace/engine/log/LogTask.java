@@ -63,9 +63,9 @@ public final class LogTask extends PostgresConnectorTask {
         ReplicationConnection connection = super.buildReplicationConnection(jdbcConnection, schema, config);
         partition = Map.of("server", config.getLogicalName());
         queue = ahead;
-        LogRun run = LogRun.of(config.getConfig().asMap());
+        LogRun run = LogRun.numbered(config.getConfig().getString(LogRun.NUMBER));
         run.readsInto(ahead);
-        return new TappedConnection(connection, ahead, run.from());
+        return new TappedConnection(connection, ahead, run.committed());
     }
 
     @Override

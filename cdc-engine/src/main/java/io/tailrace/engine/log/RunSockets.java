@@ -19,9 +19,7 @@ public final class RunSockets extends SocketFactory {
      * @param number of the run
      */
     public RunSockets(String number) {
-        this.run = LogRun.numbered(number)
-                .orElseThrow(
-                        () -> new IllegalStateException("there is no run " + number + " any more that may connect"));
+        this.run = LogRun.numbered(number);
     }
 
     /** One that is not connected: the driver connects it, with its own timeout. */

@@ -1,7 +1,6 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.engine.EngineMetrics;
 import io.tailrace.engine.capture.Captured;
 import io.tailrace.engine.capture.Captured.What;
 import io.tailrace.engine.capture.ChangeMapper;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,8 +50,8 @@ public final class BatchPublisher implements ChangeSink {
     private final ResumeCursor cursor;
     private final RawProducer producer;
     private final OverdueCommands commands;
-    private final CommittedOffsets.Desk desk;
-    private final EngineMetrics metrics;
+    private final Progress progress;
+    private final Consumer<Batch> report;
     private final BatchWatcher watcher;
     private final LongSupplier nanoTime;
 
@@ -59,35 +59,41 @@ public final class BatchPublisher implements ChangeSink {
     private final ReentrantLock batch = new ReentrantLock();
     private Open open;
     private volatile boolean stopped;
+    private volatile Position committed;
+
+    /**
+     * A batch that Kafka has committed.
+     *
+     * @param skipped rows that Kafka had already
+     * @param omitted rows that were sent without their payload
+     * @param commits one point for each database transaction
+     */
+    public record Batch(int rows, int skipped, int omitted, Duration took, List<LogPoint> commits) {}
 
     /** The publisher of one run. */
     public BatchPublisher(
             ChangeMapper mapper,
             ResumeCursor cursor,
             RawProducer producer,
-            CommittedOffsets.Desk desk,
-            EngineMetrics metrics,
-            BatchWatcher watcher) {
-        this(mapper, cursor, producer, desk, metrics, watcher, System::nanoTime);
-    }
-
-    BatchPublisher(
-            ChangeMapper mapper,
-            ResumeCursor cursor,
-            RawProducer producer,
-            CommittedOffsets.Desk desk,
-            EngineMetrics metrics,
+            Progress progress,
+            Consumer<Batch> report,
             BatchWatcher watcher,
             LongSupplier nanoTime) {
         this.mapper = Objects.requireNonNull(mapper);
         this.cursor = Objects.requireNonNull(cursor);
         this.producer = Objects.requireNonNull(producer);
         this.commands = new OverdueCommands(producer::send);
-        this.desk = Objects.requireNonNull(desk);
-        this.metrics = Objects.requireNonNull(metrics);
+        this.progress = progress;
+        this.report = report;
+        this.committed = cursor.position();
         this.watcher = Objects.requireNonNull(watcher);
         this.nanoTime = Objects.requireNonNull(nanoTime);
-        this.open = new Open(cursor.position(), cursor.isSearching());
+        this.open = new Open(cursor.isSearching());
+    }
+
+    /** The last position that Kafka has committed. */
+    public Position committed() {
+        return committed;
     }
 
     @Override
@@ -111,7 +117,7 @@ public final class BatchPublisher implements ChangeSink {
             // Whatever it is, it must not look like one of Connect's retriable exceptions: Debezium answers those by
             // dropping the batch for ever.
             stopped = true;
-            throw new BatchFailed(e);
+            throw new IllegalStateException("a batch was not published: " + e, e);
         } catch (Error e) {
             // The cursor may be ahead of what was sent.
             stopped = true;
@@ -141,7 +147,7 @@ public final class BatchPublisher implements ChangeSink {
             return false;
         }
         LogPoint last = open.commits.get(open.commits.size() - 1);
-        return commands.isBackdated() || metrics.ageMicros(last.commitMicros()) > BACKLOG_MICROS;
+        return commands.isBackdated() || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_MICROS;
     }
 
     private void add(List<Change> changes) {
@@ -158,6 +164,7 @@ public final class BatchPublisher implements ChangeSink {
             }
             if (captured.what() == What.HEARTBEAT) {
                 open.heartbeatMicros = at.commitMicros();
+                captured.oldestOpenXid().ifPresent(xid -> cursor.takeOldestOpen(at, xid));
             }
         }
     }
@@ -182,7 +189,7 @@ public final class BatchPublisher implements ChangeSink {
         producer.commit();
         watcher.reached(Step.AFTER_COMMIT, rows);
         // Only now: a position that is shown may be confirmed to the slot at once.
-        desk.publish(after);
+        committed = after;
         watcher.reached(Step.BEFORE_FLUSH, rows);
     }
 
@@ -193,27 +200,23 @@ public final class BatchPublisher implements ChangeSink {
             cursor.committedAt(done.commits.get(done.commits.size() - 1).commitMicros() / 1_000);
         }
         Position after = cursor.position();
-        if (done.rows > 0 || !after.equals(done.from)) {
+        if (done.rows > 0 || !after.equals(committed)) {
             write(done.rows, after);
         }
-        open = new Open(after, cursor.isSearching());
+        open = new Open(cursor.isSearching());
         if (done.searching && !cursor.isSearching()) {
             LOG.info("Resumed: slot={} position={} skipped={}", after.slot(), after.text(), done.skipped);
         }
-        metrics.batch(done.rows, done.skipped, Duration.ofNanos(nanoTime.getAsLong() - done.began), after.commitLsn());
         done.cut.forEach(this::tellOfCut);
-        if (done.rows > 0) {
-            metrics.committed(done.commits.stream().mapToLong(LogPoint::commitMicros));
-        }
-        if (done.heartbeatMicros != 0) {
-            metrics.heartbeat(done.heartbeatMicros);
-        }
+        Duration took = Duration.ofNanos(nanoTime.getAsLong() - done.began);
+        Batch result = new Batch(done.rows, done.skipped, done.cut.size(), took, done.commits);
+        progress.committed(result, after.commitLsn(), done.heartbeatMicros);
+        report.accept(result);
     }
 
     /** What was taken since the last commit to Kafka. */
     private static final class Open {
 
-        final Position from;
         final boolean searching;
         final List<LogPoint> commits = new ArrayList<>();
         final List<RawRecord> cut = new ArrayList<>();
@@ -222,8 +225,8 @@ public final class BatchPublisher implements ChangeSink {
         long heartbeatMicros;
         long began;
 
-        Open(Position from, boolean searching) {
-            this.from = from;
+        Open(boolean searching) {
+
             this.searching = searching;
         }
 
@@ -243,22 +246,12 @@ public final class BatchPublisher implements ChangeSink {
 
     /** One line for each: every such row is one that somebody will miss. */
     private void tellOfCut(RawRecord record) {
-        metrics.payloadOmitted();
+
         LOG.warn(
                 "Row too large for Kafka, sent without its payload, which only its row has: rowId={} topic={} {};"
                         + " it becomes a dead letter, to be replayed once topics.max-message-bytes is raised",
                 record.headers().text(HeaderName.CE_ID).orElse(""),
                 record.topic(),
                 record.headers().text(HeaderName.ERROR_MESSAGE).orElse(""));
-    }
-
-    /** A batch could not be published; the run must end and begin anew at the last position in Kafka. */
-    public static final class BatchFailed extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        BatchFailed(RuntimeException cause) {
-            super("a batch was not published: " + cause, cause);
-        }
     }
 }

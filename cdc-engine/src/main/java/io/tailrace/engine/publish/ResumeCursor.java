@@ -1,8 +1,10 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.engine.log.LogPoint;
 import io.tailrace.engine.source.Lsn;
 import io.tailrace.engine.source.Position;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What of a stream is new, and the position after it. A run is made to replay everything that committed after {@code
@@ -40,6 +42,9 @@ public final class ResumeCursor {
     private long lsn;
     private int index;
 
+    /** The heartbeat whose older transactions have not all ended yet. */
+    private @Nullable LogPoint awaited;
+
     /** Continues at a position. */
     public ResumeCursor(Position position) {
         this.position = Objects.requireNonNull(position);
@@ -75,7 +80,9 @@ public final class ResumeCursor {
         index = rowTxId == txId && rowLsn == lsn ? index + 1 : 0;
         txId = rowTxId;
         lsn = rowLsn;
-        if (searching && isInKafka()) {
+        Position.Row row = new Position.Row(txId, lsn, index);
+        if ((searching && position.row().covers(row))
+                || position.past().beforeFailover().covers(row)) {
             return false;
         }
         searching = false;
@@ -103,11 +110,18 @@ public final class ResumeCursor {
         position = position.readUpTo(commitMs);
     }
 
-    private boolean isInKafka() {
-        if (txId != position.txId()) {
-            return false;
+    /**
+     * Takes the oldest transaction that was open when a heartbeat was written. If that is younger than an earlier heartbeat, every
+     * transaction that wrote before the earlier one has ended, and has been read.
+     */
+    void takeOldestOpen(LogPoint heartbeat, long oldestXid) {
+        if (awaited != null) {
+            // The cast compares ids across a wraparound.
+            if ((int) (oldestXid - awaited.txId()) <= 0) {
+                return;
+            }
+            position = position.openSince(awaited.commitMicros() / 1_000);
         }
-        int order = Lsn.compare(lsn, position.lsn());
-        return order < 0 || (order == 0 && index <= position.index());
+        awaited = heartbeat;
     }
 }

@@ -3,7 +3,7 @@
  * one for many while there is a backlog.
  *
  * <p>{@link io.tailrace.engine.publish.ResumeCursor} decides what of a batch is new and how far it leads; {@link
- * io.tailrace.engine.publish.BatchPublisher} writes it; {@link io.tailrace.engine.publish.CommittedOffsets} shows Debezium nothing
+ * io.tailrace.engine.publish.BatchPublisher} writes it; {@link io.tailrace.engine.log.CommittedOffsets} shows Debezium nothing
  * but what Kafka has committed, so that the slot can never run ahead of the topics.
  */
 @NullMarked

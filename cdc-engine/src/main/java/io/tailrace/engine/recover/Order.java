@@ -1,7 +1,6 @@
 package io.tailrace.engine.recover;
 
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -32,12 +31,5 @@ public record Order(Way way, boolean dryRun, Optional<Instant> since, String by,
         public String text() {
             return text;
         }
-    }
-
-    public Order {
-        Objects.requireNonNull(way, "way");
-        Objects.requireNonNull(since, "since");
-        Objects.requireNonNull(by, "by");
-        Objects.requireNonNull(note, "note");
     }
 }

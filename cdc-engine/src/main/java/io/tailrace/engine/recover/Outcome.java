@@ -2,6 +2,7 @@ package io.tailrace.engine.recover;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.engine.source.Assessment;
 import io.tailrace.engine.source.Lsn;
 import io.tailrace.engine.source.Position;
 import java.nio.charset.StandardCharsets;
@@ -13,70 +14,43 @@ import java.util.UUID;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
-/** What a run has found and done so far, and how that is told. Not thread-safe. */
-final class Outcome {
+/**
+ * The result of a recovery as a position, a note in the operations topic and a report.
+ *
+ * @param gapTo where the new slot begins
+ * @param epochBefore of the records that the raw topics hold or held
+ */
+record Outcome(
+        Order order,
+        String slot,
+        Assessment standing,
+        long gapTo,
+        int epochBefore,
+        Report.@Nullable Compared compared,
+        Republisher.Counts published) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Order order;
-    private final Standing standing;
-    private final long gapTo;
-    private final Epochs epochs;
-    private Report.@Nullable Compared compared;
-    private long events;
-    private long commands;
-    private long acts;
-
-    /** @param gapTo where the new slot begins */
-    Outcome(Order order, Standing standing, long gapTo, Epochs epochs) {
-        this.order = order;
-        this.standing = standing;
-        this.gapTo = gapTo;
-        this.epochs = epochs;
+    /** The epoch of the records to come: they must sort behind all that a deleted topic held. */
+    int epoch() {
+        return standing.topicsWereRemade() ? epochBefore + 1 : epochBefore;
     }
 
-    Outcome compared(Report.Compared both) {
-        compared = both;
-        return this;
-    }
-
-    void published(Republisher republisher) {
-        events = republisher.events();
-        commands = republisher.commands();
-        acts = republisher.acts();
-    }
-
-    Order order() {
-        return order;
-    }
-
-    String gapFrom() {
-        return standing.gapFrom();
-    }
-
-    long gapTo() {
-        return gapTo;
-    }
-
-    long events() {
-        return events;
-    }
-
-    long commands() {
-        return commands;
+    Outcome with(Republisher.Counts counts) {
+        return new Outcome(order, slot, standing, gapTo, epochBefore, compared, counts);
     }
 
     private boolean keepsSlot() {
-        return order.way() == Order.Way.ACCEPT_GAP && standing.resumable().isPresent();
+        return order.way() == Order.Way.ACCEPT_GAP && standing.isResumable();
     }
 
     /** Where an engine goes on. */
     Position position() {
         if (keepsSlot()) {
-            return standing.resumable().orElseThrow();
+            return standing.next().orElseThrow();
         }
         return Position.seed(standing.facts().systemId(), standing.facts().timeline(), slot(), gapTo)
-                .inEpoch(epochs.now())
+                .inEpoch(epoch())
                 .tiedTo(standing.ties());
     }
 
@@ -85,16 +59,16 @@ final class Outcome {
         ObjectNode json = JSON.createObjectNode();
         json.put("act", "engine recover --" + order.way().text());
         json.put("slot", slot());
-        json.put("fromLsn", gapFrom());
+        json.put("fromLsn", standing.gapFrom());
         json.put("toLsn", Lsn.text(gapTo));
         json.put("at", now.toString());
         json.put("by", order.by());
         json.put("note", order.note());
         standing.refusals().forEach(json.withArray("reasons")::add);
-        json.put("publishedEvents", events);
-        json.put("publishedCommands", commands);
-        json.put("publishedActs", acts);
-        json.put("epoch", epochs.now());
+        json.put("publishedEvents", published.events());
+        json.put("publishedCommands", published.commands());
+        json.put("publishedActs", published.acts());
+        json.put("epoch", epoch());
         String key = "engine-recover/%s/%s".formatted(slot(), UUID.randomUUID());
         return new ProducerRecord<>(
                 topic, 0, key.getBytes(StandardCharsets.UTF_8), json.toString().getBytes(StandardCharsets.UTF_8));
@@ -105,20 +79,16 @@ final class Outcome {
                 order,
                 slot(),
                 standing.refusals(),
-                gapFrom(),
+                standing.gapFrom(),
                 Lsn.text(gapTo),
                 Optional.ofNullable(compared),
-                events,
-                commands,
-                acts,
-                epochs.before(),
-                epochs.now(),
+                published.events(),
+                published.commands(),
+                published.acts(),
+                epochBefore,
+                epoch(),
                 order.dryRun() ? Optional.empty() : Optional.of(position().text()),
                 notes());
-    }
-
-    private String slot() {
-        return standing.slot();
     }
 
     private List<String> notes() {
@@ -128,7 +98,7 @@ final class Outcome {
             gone(both, notes);
             if (both.events().older() > 0) {
                 notes.add(
-                        "%,d events have no record, but are older than what the raw topic remembers: they were most likely published and then deleted from it by retention, unless their transaction was open for more than a day. They are left alone; --since takes in those that were written from an instant on"
+                        "%,d events have no record, but are older than what the raw topic remembers: they were most likely published and then deleted from it by retention. They are left alone; --since takes in those that were written from an instant on"
                                 .formatted(both.events().older()));
             }
             if (both.commands().underWay() > 0) {
@@ -142,19 +112,20 @@ final class Outcome {
         } else if (order.way() == Order.Way.ACCEPT_GAP) {
             notes.add(
                     "acts on commands (cancel, reschedule, run now, requeue) committed between %s and %s were not heard by the router: the row holds the truth, but a command that was requeued or moved forward has to be told again"
-                            .formatted(gapFrom(), Lsn.text(gapTo)));
+                            .formatted(standing.gapFrom(), Lsn.text(gapTo)));
         }
-        if (epochs.now() != epochs.before()) {
+        if (epoch() != epochBefore) {
             notes.add(
                     "a raw topic was deleted and made again, or nobody can tell: the epoch is %d from now on, it was %d"
-                            .formatted(epochs.now(), epochs.before()));
+                            .formatted(epoch(), epochBefore));
         }
         return notes;
     }
 
     /** What was deleted from a table before it was read cannot be published, and cannot be counted. */
     private void gone(Report.Compared both, List<String> notes) {
-        Optional<Instant> captured = standing.readUpTo();
+        Optional<Instant> captured =
+                standing.last().map(last -> Instant.ofEpochMilli(last.past().readUpToMs()));
         Optional<Instant> oldest = both.events().oldest();
         if (captured.isPresent()
                 && oldest.filter(first -> first.isAfter(captured.get())).isPresent()) {

@@ -2,12 +2,12 @@ package io.tailrace.engine.recover;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Kind;
 import io.tailrace.engine.capture.ChangeMapper;
-import io.tailrace.engine.publish.PositionTopic;
-import io.tailrace.engine.publish.PositionTopic.Written;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.RawSettings;
+import io.tailrace.engine.source.Assessment;
 import io.tailrace.engine.source.Comparison;
 import io.tailrace.engine.source.Lease;
 import io.tailrace.engine.source.Lsn;
@@ -15,21 +15,17 @@ import io.tailrace.engine.source.NewSlot;
 import io.tailrace.engine.source.Position;
 import io.tailrace.engine.source.Preflight;
 import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.Preflight.Start;
 import io.tailrace.engine.source.Source;
 import io.tailrace.engine.source.SourceConnections;
-import io.tailrace.engine.source.SourceFacts;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,139 +62,173 @@ public final class Recovery {
 
     private static final Duration LEASE_PAUSE = Duration.ofMillis(200);
 
-    /**
-     * How long before the last position a row may have been written whose transaction committed after it.
-     */
-    private static final Duration LONGEST_TRANSACTION = Duration.ofDays(1);
+    /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
+    private static final Duration MARGIN = Duration.ofDays(1);
 
-    private static final String STOOD_TOO_LONG =
-            "The last position dates from %s, and %s keeps records for %d days: of rows written shortly before, nobody can tell"
-                    + " whether they were published and forgotten, or never published. Say since when rows are to be published if the"
-                    + " topic lacks them: --since INSTANT. The time of that position doubles none that was captured before; a day"
-                    + " earlier also takes rows of a transaction that was open then";
+    private static final String BEYOND_RETENTION =
+            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d days."
+                    + " A row of that time without a record may or may not have been published. Choose with --since INSTANT:"
+                    + " the first time doubles no row that was captured, and a day before the second also takes the rows of open transactions";
 
     private final TailraceConfig config;
+    private final Order order;
+    private final Clock clock;
+    private final Consumer<String> progress;
     private final SourceConnections connections;
     private final Preflight preflight;
     private final Source source;
-    private final Topics topics;
-    private final RawTopics rawTopics;
-    private final Clock clock;
-    private final Consumer<String> progress;
-    private final int chunkRows;
+    private final EngineTopics topics;
 
-    /**
-     * Of one source.
-     *
-     * @param preflight what the engine expects
-     * @param progress hears, in words, what is under way
-     */
-    public Recovery(
-            TailraceConfig config,
-            SourceConnections connections,
-            Preflight preflight,
-            Clock clock,
-            Consumer<String> progress) {
-        this(config, connections, preflight, clock, progress, Republisher.CHUNK_ROWS);
-    }
-
-    Recovery(
-            TailraceConfig config,
-            SourceConnections connections,
-            Preflight preflight,
-            Clock clock,
-            Consumer<String> progress,
-            int chunkRows) {
-        this.config = Objects.requireNonNull(config);
-        this.connections = Objects.requireNonNull(connections);
-        this.preflight = Objects.requireNonNull(preflight);
+    /** @param progress is given a line for each step */
+    public Recovery(TailraceConfig config, Order order, Clock clock, Consumer<String> progress) {
+        this.config = config;
+        this.order = order;
+        this.clock = clock;
+        this.progress = progress;
+        this.connections = new SourceConnections(config.source());
+        this.preflight = Preflight.of(config);
         this.source = new Source(connections, preflight);
-        this.topics = config.topicNames();
-        this.rawTopics = new RawTopics(config);
-        this.clock = Objects.requireNonNull(clock);
-        this.progress = Objects.requireNonNull(progress);
-        this.chunkRows = chunkRows;
+        this.topics = new EngineTopics(config);
     }
 
     /**
-     * Does it.
+     * Runs the recovery. After a failure of the database or of Kafka it can be run again.
      *
-     * @throws StartRefused when an engine runs, when something stands in the way that recovery does not mend, or when there is
-     *     nothing to accept
-     * @throws SQLException when the database fails; to be run again
-     * @throws org.apache.kafka.common.KafkaException when Kafka fails; to be run again
+     * @throws StartRefused if an engine runs, a problem is beyond a recovery, or there is no gap to accept
      */
-    public Report run(Order order) throws SQLException {
+    public Report run() throws SQLException {
         try (Lease lease = lease()) {
-            judge(preflight.ground(source.facts()));
-            if (order.dryRun()) {
-                return dryRun(order, standing(rawTopics.ids()));
+            List<Problem> problems = preflight.ground(source.facts());
+            if (!problems.isEmpty()) {
+                throw new StartRefused(problems.stream().map(Problem::text).toList());
             }
-            Map<String, String> ids = rawTopics.ensured();
+            if (order.dryRun()) {
+                return dryRun(assess(topics.ids()));
+            }
+            EngineTopics.Ids ids = topics.ensure(config.topics().autoCreate());
             lease.confirm();
             if (!source.freeSlot()) {
                 throw new StartRefused(
                         "Slot %s is still in use by a backend that does not end. Look at it: SELECT * FROM pg_stat_replication"
                                 .formatted(config.slot()));
             }
-            PositionTopic positions = positions();
-            try (RawProducer producer = new RawProducer(
-                    config.kafka(),
-                    config.namespace().engineTransactionalId(config.slot()),
-                    config.topics().maxMessageBytes(),
-                    config.topics().partitions(),
-                    positions)) {
+            try (RawProducer producer = topics.producer()) {
                 producer.begin();
-                Standing standing = standing(ids);
-                return order.way() == Order.Way.FROM_TABLE
-                        ? fromTable(order, standing, lease, producer)
-                        : acceptGap(order, standing, lease, producer);
+                Assessment standing = assess(ids);
+                Outcome outcome = order.way() == Order.Way.FROM_TABLE
+                        ? fromTable(standing, lease, producer)
+                        : acceptGap(standing, lease);
+                producer.commit(
+                        outcome.position(), outcome.note(config.topicNames().operations(), clock.instant()));
+                source.clearRefusal();
+                LOG.warn(
+                        "Recovered by {}: slot={} gap={}..{} events={} commands={} position={}",
+                        order.way().text(),
+                        config.slot(),
+                        standing.gapFrom(),
+                        Lsn.text(outcome.gapTo()),
+                        outcome.published().events(),
+                        outcome.published().commands(),
+                        outcome.position().text());
+                return outcome.report();
             }
         }
     }
 
-    private Report dryRun(Order order, Standing standing) throws SQLException {
+    private Assessment assess(EngineTopics.Ids ids) throws SQLException {
+        Optional<Position> last = topics.lastPosition(ids);
+        return preflight.assess(source.facts(last), last, ids.rawEvents(), ids.rawCommands());
+    }
+
+    private Report dryRun(Assessment standing) throws SQLException {
         try (Comparison comparison = Comparison.open(connections, preflight)) {
-            RawMemory memory = remembered(comparison);
-            comparison.lookAt(Optional.empty(), reach(order, standing, memory));
-            return new Outcome(order, standing, standing.facts().flushLsn(), epochs(standing, memory))
-                    .compared(new Report.Compared(
-                            memory.events(), memory.commands(), comparison.events(), comparison.commands()))
+            RawMemory memory = new RawMemory(config, comparison, progress).read(standing.ties());
+            comparison.compare(Optional.empty(), reach(standing, memory));
+            return outcome(standing, memory, standing.facts().flushLsn(), compared(memory, comparison))
                     .report();
         }
     }
 
-    private Report fromTable(Order order, Standing standing, Lease lease, RawProducer producer) throws SQLException {
-        if (standing.resumable().isPresent()) {
+    private Outcome fromTable(Assessment standing, Lease lease, RawProducer producer) throws SQLException {
+        if (standing.isResumable()) {
             refuseUnreadMessages(standing);
         }
         try (Comparison comparison = Comparison.open(connections, preflight)) {
-            RawMemory memory = remembered(comparison);
-            Epochs epochs = epochs(standing, memory);
+            RawMemory memory = new RawMemory(config, comparison, progress).read(standing.ties());
+            // It may refuse, so it comes before the slot is replaced.
+            Optional<Instant> since = reach(standing, memory);
             long beginsAt;
             try (NewSlot slot = newSlot(lease)) {
                 progress.accept("comparing the tables with them");
-                comparison.lookAt(Optional.of(slot), reach(order, standing, memory));
+                comparison.compare(Optional.of(slot), since);
                 beginsAt = slot.beginsAt();
             }
-            Report.Compared compared =
-                    new Report.Compared(memory.events(), memory.commands(), comparison.events(), comparison.commands());
+            Report.Compared compared = compared(memory, comparison);
             progress.accept("they lack %,d outbox rows and %,d command rows: publishing"
                     .formatted(compared.events().lacking(), compared.commands().lacking()));
-            Outcome outcome = new Outcome(order, standing, beginsAt, epochs).compared(compared);
-            Republisher republisher =
-                    new Republisher(producer, RawSettings.of(config, epochs.now()), chunkRows, progress);
-            comparison.lacking(republisher);
-            // Behind the rows that they may be about.
-            comparison.acts(republisher);
-            republisher.finish();
-            outcome.published(republisher);
-            return ended(outcome, producer);
+            Outcome outcome = outcome(standing, memory, beginsAt, compared);
+            Republisher republisher = new Republisher(producer, RawSettings.of(config, outcome.epoch()), progress);
+            return outcome.with(republisher.publish(comparison.lacking()));
         }
     }
 
+    private Outcome acceptGap(Assessment standing, Lease lease) throws SQLException {
+        if (standing.problems().isEmpty()) {
+            throw new StartRefused(
+                    "There is no gap to accept: slot %s and its position fit, an engine would start."
+                                    .formatted(config.slot())
+                            + " If rows passed while the publication was changed, see: tailrace engine recover --from-table --dry-run");
+        }
+        RawMemory memory = new RawMemory(config, null, progress);
+        // Only the topics can tell the epoch when the position is gone.
+        if (standing.last().isEmpty()) {
+            memory.read(standing.ties());
+        }
+        if (standing.isResumable()) {
+            return outcome(standing, memory, standing.facts().flushLsn(), null);
+        }
+        try (NewSlot slot = newSlot(lease)) {
+            return outcome(standing, memory, slot.beginsAt(), null);
+        }
+    }
+
+    private Outcome outcome(Assessment standing, RawMemory memory, long gapTo, Report.@Nullable Compared compared) {
+        int epoch = standing.last().map(Position::epoch).orElse(memory.highestEpoch());
+        return new Outcome(order, config.slot(), standing, gapTo, epoch, compared, Republisher.Counts.NONE);
+    }
+
+    private static Report.Compared compared(RawMemory memory, Comparison comparison) throws SQLException {
+        return new Report.Compared(
+                memory.count(Kind.EVENT), memory.count(Kind.COMMAND), comparison.events(), comparison.commands());
+    }
+
+    /** How far back rows and records can be compared: before that, records may have been deleted by retention. */
+    private Optional<Instant> reach(Assessment standing, RawMemory memory) {
+        if (order.since().isPresent()) {
+            return order.since();
+        }
+        Optional<Instant> complete = memory.completeSince(clock.instant());
+        if (complete.isEmpty() || standing.last().isEmpty()) {
+            return complete;
+        }
+        // One quiet partition makes the whole topic look incomplete. Rows that committed after the position are
+        // compared anyway.
+        Position.Past past = standing.last().get().past();
+        Instant openSince = Instant.ofEpochMilli(Math.min(past.openSinceMs(), past.readUpToMs()));
+        Instant unread = openSince.minus(MARGIN);
+        Duration retention = config.topics().rawRetention();
+        if (unread.isBefore(clock.instant().minus(retention))) {
+            throw new StartRefused(BEYOND_RETENTION.formatted(
+                    Instant.ofEpochMilli(past.readUpToMs()),
+                    openSince,
+                    config.topicNames().rawEvents(),
+                    retention.toDays()));
+        }
+        return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
+    }
+
     /** Applications may call {@code emit} whatever {@code outbox.mode} says. */
-    private void refuseUnreadMessages(Standing standing) throws SQLException {
+    private void refuseUnreadMessages(Assessment standing) throws SQLException {
         long unread =
                 NewSlot.unreadMessages(connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
         if (unread > 0) {
@@ -213,108 +243,12 @@ public final class Recovery {
         }
     }
 
-    private Report acceptGap(Order order, Standing standing, Lease lease, RawProducer producer) throws SQLException {
-        if (standing.refusals().isEmpty()) {
-            throw new StartRefused(
-                    "There is no gap to accept: slot %s and its position fit, an engine would start."
-                                    .formatted(config.slot())
-                            + " If rows passed while the publication was changed, see: tailrace engine recover --from-table --dry-run");
-        }
-        Epochs epochs;
-        // Only the topics can tell the epoch when the position is gone.
-        if (standing.last().isPresent()) {
-            epochs = epochs(standing, new RawMemory(config, RawMemory.Ids.NOBODY, progress));
-        } else {
-            RawMemory memory = new RawMemory(config, RawMemory.Ids.NOBODY, progress);
-            memory.read();
-            epochs = epochs(standing, memory);
-        }
-        if (standing.resumable().isPresent()) {
-            return ended(new Outcome(order, standing, standing.facts().flushLsn(), epochs), producer);
-        }
-        try (NewSlot slot = newSlot(lease)) {
-            return ended(new Outcome(order, standing, slot.beginsAt(), epochs), producer);
-        }
-    }
-
-    private Report ended(Outcome outcome, RawProducer producer) throws SQLException {
-        Position position = outcome.position();
-        producer.commit(position, outcome.note(topics.operations(), clock.instant()));
-        source.clearRefusal();
-        LOG.warn(
-                "Recovered by {}: slot={} gap={}..{} events={} commands={} position={}",
-                outcome.order().way().text(),
-                config.slot(),
-                outcome.gapFrom(),
-                Lsn.text(outcome.gapTo()),
-                outcome.events(),
-                outcome.commands(),
-                position.text());
-        return outcome.report();
-    }
-
     /** From here on a start is refused. The slot alone would not ensure it: on a restored database it may begin before the position. */
     private NewSlot newSlot(Lease lease) throws SQLException {
         source.markStarted();
         lease.confirm();
         source.storeRefusal("A recovery was interrupted. Run it again: tailrace engine recover --from-table");
         return NewSlot.replace(connections, config.slot(), progress);
-    }
-
-    private RawMemory remembered(Comparison comparison) throws SQLException {
-        RawMemory memory = new RawMemory(config, RawMemory.Ids.to(comparison), progress);
-        memory.read();
-        comparison.sawAll();
-        progress.accept("the raw topics hold %,d records of outbox rows and %,d of command rows"
-                .formatted(memory.events(), memory.commands()));
-        return memory;
-    }
-
-    private Standing standing(Map<String, String> topicIds) throws SQLException {
-        Optional<Written> last =
-                topicIds.containsKey(topics.positions()) ? positions().lastWritten() : Optional.empty();
-        Optional<Position> position = last.map(Written::dated);
-        SourceFacts facts = source.facts(position);
-        String events = topicIds.getOrDefault(topics.rawEvents(), "");
-        String commands = topicIds.getOrDefault(topics.rawCommands(), "");
-        List<String> refusals = new ArrayList<>();
-        preflight.problems(facts).forEach(problem -> refusals.add(problem.text()));
-        Optional<Position> resumable = refusals.isEmpty()
-                ? position.flatMap(known -> preflight.despitePublication(facts, known, events, commands))
-                : Optional.empty();
-        if (preflight.start(facts, position, events, commands) instanceof Start.Refused refused) {
-            refused.problems().forEach(problem -> refusals.add(problem.text()));
-        }
-        return new Standing(config.slot(), facts, last, events, commands, refusals, resumable);
-    }
-
-    /** How far back rows and records can be compared: before that, records may have been deleted by retention. */
-    private Optional<Instant> reach(Order order, Standing standing, RawMemory memory) {
-        if (order.since().isPresent()) {
-            return order.since();
-        }
-        Optional<Instant> remembered = memory.remembersSince(topics.rawEvents(), clock.instant());
-        // What was committed after the last position was captured by nobody, whatever the topic has forgotten: one that
-        // few keys go to makes it forgetful as a whole. A row tells when it was written, which may be long before that.
-        Optional<Instant> captured = standing.readUpTo().map(written -> written.minus(LONGEST_TRANSACTION));
-        Instant kept = clock.instant().minus(config.topics().rawRetention());
-        if (remembered.isPresent() && captured.filter(kept::isAfter).isPresent()) {
-            throw new StartRefused(STOOD_TOO_LONG.formatted(
-                    captured.get().plus(LONGEST_TRANSACTION),
-                    topics.rawEvents(),
-                    config.topics().rawRetention().toDays()));
-        }
-        return remembered.map(since -> captured.filter(since::isAfter).orElse(since));
-    }
-
-    private static Epochs epochs(Standing standing, RawMemory memory) {
-        int before =
-                standing.position().map(Position::epoch).orElse(Math.max(Position.FIRST_EPOCH, memory.highestEpoch()));
-        return new Epochs(before, standing.topicsWereRemade() ? before + 1 : before);
-    }
-
-    private PositionTopic positions() {
-        return new PositionTopic(config.kafka(), topics.positions(), config.slot());
     }
 
     private Lease lease() throws SQLException {
@@ -335,12 +269,6 @@ public final class Recovery {
                 }
                 LockSupport.parkNanos(LEASE_PAUSE.toNanos());
             }
-        }
-    }
-
-    private static void judge(List<Problem> problems) {
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems.stream().map(Problem::text).toList());
         }
     }
 }

@@ -1,94 +1,82 @@
 package io.tailrace.engine.recover;
 
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.capture.CaptureSettings;
+import io.tailrace.engine.capture.ChangeMapper;
 import io.tailrace.engine.capture.RawRecord;
-import io.tailrace.engine.capture.TableMapper;
+import io.tailrace.engine.log.Change;
+import io.tailrace.engine.log.Columns;
+import io.tailrace.engine.log.LogPoint;
 import io.tailrace.engine.publish.RawProducer;
-import io.tailrace.engine.source.Comparison;
-import io.tailrace.engine.source.TableRow;
+import io.tailrace.engine.source.LackingRows;
+import io.tailrace.schema.CapturedColumns;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Publishes rows in chunks, each in one Kafka transaction. Never holds more than a chunk. Not thread-safe. */
-final class Republisher implements Comparison.Taker, Comparison.ActTaker {
+/** Publishes rows from the tables through the mapper that the log's rows take, in Kafka transactions of limited size. Not thread-safe. */
+final class Republisher {
 
-    /** Rows of one transaction: it must be over long before its timeout. */
-    static final int CHUNK_ROWS = 2_000;
+    /** A transaction must end long before its timeout. */
+    private static final int CHUNK_ROWS = 2_000;
 
     private static final long CHUNK_BYTES = 8L << 20;
-
     private static final int PROGRESS_EVERY = 10_000;
 
     private final RawProducer producer;
-    private final TableMapper mapper;
-    private final int chunkRows;
+    private final ChangeMapper mapper;
     private final Consumer<String> progress;
     private final List<RawRecord> chunk = new ArrayList<>();
     private long chunkBytes;
-    private long events;
-    private long commands;
-    private long acts;
-    private long told;
+    private long published;
+    private long reported;
 
-    Republisher(RawProducer producer, CaptureSettings settings, int chunkRows, Consumer<String> progress) {
-        this.producer = Objects.requireNonNull(producer);
-        this.mapper = new TableMapper(settings);
-        this.chunkRows = chunkRows;
-        this.progress = Objects.requireNonNull(progress);
+    /** Numbers of published records. */
+    record Counts(long events, long commands, long acts) {
+        static final Counts NONE = new Counts(0, 0, 0);
     }
 
-    @Override
-    public void take(TableRow row) {
-        if (row.command()) {
-            commands++;
-        } else {
-            events++;
+    Republisher(RawProducer producer, CaptureSettings settings, Consumer<String> progress) {
+        this.producer = producer;
+        this.mapper = new ChangeMapper(settings);
+        this.progress = progress;
+    }
+
+    Counts publish(LackingRows rows) throws SQLException {
+        long events = rows.events(sink(Columns.named(CapturedColumns.OUTBOX)));
+        long commands = rows.commands(sink(Columns.named(CapturedColumns.COMMAND)));
+        // Behind the rows that they may be about.
+        long acts = rows.controls((xid, micros, values) -> {
+            byte[] content = String.valueOf(values[0]).getBytes(StandardCharsets.UTF_8);
+            add(Change.message(new LogPoint(0, xid, 0, micros), ChangeMapper.CONTROL_PREFIX, content));
+        });
+        if (!chunk.isEmpty()) {
+            commit();
         }
-        add(mapper.map(row));
+        return new Counts(events, commands, acts);
     }
 
-    @Override
-    public void take(String content, long xid, long micros) {
-        acts++;
-        add(mapper.act(content, xid, micros));
+    private LackingRows.Sink sink(Columns columns) {
+        return (xid, micros, values) -> add(Change.row(new LogPoint(0, xid, 0, micros), columns, values));
     }
 
-    private void add(RawRecord record) {
-        chunk.add(record);
-        Bytes value = record.value();
-        chunkBytes += record.headers().sizeInBytes() + (value == null ? 0 : value.length());
-        if (chunk.size() >= chunkRows || chunkBytes >= CHUNK_BYTES) {
-            finish();
+    private void add(Change change) {
+        chunk.add(mapper.map(change).record().orElseThrow());
+        chunkBytes += change.bytes();
+        if (chunk.size() >= CHUNK_ROWS || chunkBytes >= CHUNK_BYTES) {
+            commit();
         }
     }
 
-    /** Publishes what is left. */
-    void finish() {
-        if (chunk.isEmpty()) {
-            return;
-        }
+    private void commit() {
         producer.commit(chunk);
+        published += chunk.size();
         chunk.clear();
         chunkBytes = 0;
-        // The first chunk too: from then on what is seen is that it moves.
-        if (told == 0 || events + commands - told >= PROGRESS_EVERY) {
-            told = events + commands;
-            progress.accept("published %,d rows".formatted(told));
+        if (reported == 0 || published - reported >= PROGRESS_EVERY) {
+            reported = published;
+            progress.accept("published %,d rows".formatted(published));
         }
-    }
-
-    long events() {
-        return events;
-    }
-
-    long commands() {
-        return commands;
-    }
-
-    long acts() {
-        return acts;
     }
 }

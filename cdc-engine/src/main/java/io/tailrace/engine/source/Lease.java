@@ -1,20 +1,18 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.contract.Daemons;
+import io.tailrace.postgres.Sql;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -48,11 +46,7 @@ public final class Lease implements AutoCloseable {
 
     private Lease(Connection connection, String slot) {
         this.connection = connection;
-        this.pinger = Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "tailrace-lease-" + slot);
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.pinger = Daemons.timer("tailrace-lease-" + slot, 1);
         long millis = PING_INTERVAL.toMillis();
         var unused = pinger.scheduleWithFixedDelay(this::ping, millis, millis, TimeUnit.MILLISECONDS);
     }
@@ -90,9 +84,13 @@ public final class Lease implements AutoCloseable {
                     close();
                 }
             }
-            session = session(connections, slot);
+            session = connections.sql("tailrace-lease-" + slot);
             kept = session;
             try {
+                // Both before the lock: there must be no moment at which it is held without an end.
+                Sql.run(
+                        session,
+                        "SET idle_session_timeout = " + IDLE_LIMIT.toMillis() + "; SET statement_timeout = 10000");
                 return tryTake(session);
             } catch (SQLException e) {
                 close();
@@ -102,15 +100,12 @@ public final class Lease implements AutoCloseable {
 
         @Override
         public void close() {
-            Connection session = kept;
+            SourceConnections.closeQuietly(kept);
             kept = null;
-            if (session != null) {
-                closeQuietly(session);
-            }
         }
 
         private Optional<Lease> tryTake(Connection session) throws SQLException {
-            if (!lock(session, key(slot))) {
+            if (!Sql.isTrue(session, "SELECT pg_try_advisory_lock(?)", key(slot))) {
                 return Optional.empty();
             }
             // The session is the lease's from here on, and is given back last, when all else has stopped.
@@ -123,21 +118,15 @@ public final class Lease implements AutoCloseable {
     /** Who holds the lease of a slot, in words; empty when nobody does, or when this role may not see it. */
     public static Optional<String> holder(SourceConnections connections, String slot) throws SQLException {
         String query = """
-                SELECT a.pid, coalesce(host(a.client_addr) || ':' || a.client_port, 'a local socket') AS client, a.backend_start
+                SELECT format('PostgreSQL backend %s, a client at %s, connected since %s',
+                           a.pid, coalesce(host(a.client_addr) || ':' || a.client_port, 'a local socket'), a.backend_start)
                   FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid
                  WHERE l.locktype = 'advisory' AND l.granted AND l.objsubid = 1
                    AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
                    AND l.classid::bigint << 32 | l.objid::bigint = ?
                 """;
-        try (Connection connection = connections.sql("tailrace-lease-" + slot);
-                PreparedStatement statement = connection.prepareStatement(query)) {
-            statement.setLong(1, key(slot));
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next()
-                        ? Optional.of("PostgreSQL backend %d, a client at %s, connected since %s"
-                                .formatted(row.getInt("pid"), row.getString("client"), row.getString("backend_start")))
-                        : Optional.empty();
-            }
+        try (Connection connection = connections.sql("tailrace-lease-" + slot)) {
+            return Sql.first(connection, query, row -> row.getString(1), key(slot));
         }
     }
 
@@ -152,17 +141,16 @@ public final class Lease implements AutoCloseable {
      * @throws SQLException when it is not, or nobody answers
      */
     public void confirm() throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            // The session is the lease: if the server ended it, this fails.
-            statement.execute("SELECT 1");
-        }
+
+        // The session is the lease: if the server ended it, this fails.
+        Sql.run(connection, "SELECT 1");
     }
 
     /** Gives it back; the lock is free when this returns, or soon after if the database does not answer. */
     @Override
     public void close() {
         pinger.shutdownNow();
-        closeQuietly(connection);
+        SourceConnections.closeQuietly(connection);
     }
 
     /** The lock's number: the same for every engine of the slot. Advisory locks, like slots, belong to one database. */
@@ -184,36 +172,6 @@ public final class Lease implements AutoCloseable {
                 lost.complete(e);
             }
             pinger.shutdown();
-        }
-    }
-
-    private static Connection session(SourceConnections connections, String slot) throws SQLException {
-        Connection session = connections.sql("tailrace-lease-" + slot);
-        try (Statement statement = session.createStatement()) {
-            // Both before the lock: there must be no moment at which it is held without an end.
-            statement.execute("SET idle_session_timeout = " + IDLE_LIMIT.toMillis());
-            statement.execute("SET statement_timeout = 10000");
-            return session;
-        } catch (SQLException e) {
-            closeQuietly(session);
-            throw e;
-        }
-    }
-
-    private static void closeQuietly(Connection session) {
-        try {
-            session.close();
-        } catch (SQLException e) {
-            LOG.debug("A session did not close in order", e);
-        }
-    }
-
-    private static boolean lock(Connection connection, long key) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT pg_try_advisory_lock(?)")) {
-            statement.setLong(1, key);
-            try (ResultSet result = statement.executeQuery()) {
-                return result.next() && result.getBoolean(1);
-            }
         }
     }
 }

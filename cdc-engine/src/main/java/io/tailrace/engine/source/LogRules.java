@@ -17,14 +17,12 @@ record LogRules(String slotName) {
     List<Problem> problems(SourceFacts facts, Position position) {
         long known = position.commitLsn();
         if (!position.systemId().equals(facts.systemId())) {
-            List<Problem> another = new ArrayList<>();
-            another.add(
+            return List.of(
                     refusal("This is another database cluster: its system id is %s, the last position was taken on %s."
                                     .formatted(facts.systemId(), position.systemId())
                             + " LSNs of two clusters do not compare, so only the rows themselves tell what the raw topics lack."
                             + WayOut.since(Lsn.text(known) + " of the other cluster", facts.flushLsn())
                             + WayOut.or("connect to the cluster you meant")));
-            return another;
         }
         List<Problem> problems = new ArrayList<>();
         if (position.timeline() != facts.timeline()) {
@@ -111,9 +109,9 @@ record LogRules(String slotName) {
 
     /** The log holds the rows of a transaction before its commit, so a copy can have the rows alone. */
     private static boolean lacksCommit(SourceFacts facts, Position position) {
-        boolean inRows = position.txId() != Position.NO_TRANSACTION && position.rowsLsn() == Position.UNKNOWN_LSN;
+
         // On the same timeline a commit that waits for a synchronous standby is still in progress.
-        return inRows
+        return position.isInRows()
                 && (facts.transaction() == TransactionStatus.ABORTED
                         || (facts.transaction() == TransactionStatus.IN_PROGRESS
                                 && position.timeline() != facts.timeline()));

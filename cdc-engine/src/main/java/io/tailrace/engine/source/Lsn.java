@@ -1,7 +1,12 @@
 package io.tailrace.engine.source;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /** Places in the write-ahead log as 64-bit numbers, and the text form of PostgreSQL: {@code 16/B374D848}. */
 public final class Lsn {
+
+    private static final Pattern TEXT = Pattern.compile("(\\p{XDigit}{1,8})/(\\p{XDigit}{1,8})");
 
     private Lsn() {}
 
@@ -16,19 +21,11 @@ public final class Lsn {
      * @throws IllegalArgumentException when the text is no LSN
      */
     public static long parse(String text) {
-        int slash = text.indexOf('/');
-        try {
-            if (slash > 0) {
-                long high = Long.parseUnsignedLong(text, 0, slash, 16);
-                long low = Long.parseUnsignedLong(text, slash + 1, text.length(), 16);
-                if (high >>> 32 == 0 && low >>> 32 == 0) {
-                    return high << 32 | low;
-                }
-            }
-        } catch (NumberFormatException | IndexOutOfBoundsException notAnLsn) {
-            throw new IllegalArgumentException("'" + text + "' is no LSN", notAnLsn);
+        Matcher parts = TEXT.matcher(text);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException("'" + text + "' is no LSN");
         }
-        throw new IllegalArgumentException("'" + text + "' is no LSN");
+        return Long.parseLong(parts.group(1), 16) << 32 | Long.parseLong(parts.group(2), 16);
     }
 
     /** Which of the two lies further on; LSNs are unsigned. */

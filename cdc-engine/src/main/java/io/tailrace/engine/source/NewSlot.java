@@ -1,13 +1,10 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -16,17 +13,7 @@ import java.util.function.Consumer;
  * in the snapshot, what commits after it comes out of the slot, and nothing is in both. The snapshot can be taken up by another session
  * while this is open.
  */
-public final class NewSlot implements AutoCloseable {
-
-    private final Connection connection;
-    private final long beginsAt;
-    private final String snapshot;
-
-    private NewSlot(Connection connection, long beginsAt, String snapshot) {
-        this.connection = connection;
-        this.beginsAt = beginsAt;
-        this.snapshot = snapshot;
-    }
+public record NewSlot(Connection connection, long beginsAt, String snapshot) implements AutoCloseable {
 
     /**
      * Drops the slot of this name, if there is one, and makes it anew. Waits for the transactions that are open.
@@ -39,27 +26,25 @@ public final class NewSlot implements AutoCloseable {
         String application = "tailrace-recover-" + slot;
         boolean standbysMayKeepIt;
         try (Connection sql = connections.sql(application)) {
-            drop(sql, slot);
+            Sql.run(
+                    sql,
+                    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = ?",
+                    slot);
             openTransactions(sql).forEach(open -> progress.accept("the new slot waits for the end of: " + open));
             standbysMayKeepIt = sql.getMetaData().getDatabaseMajorVersion() >= 17;
         }
         Connection replication = connections.patientReplication(application);
-        boolean made = false;
-        try (Statement statement = replication.createStatement();
-                ResultSet row =
-                        statement.executeQuery("CREATE_REPLICATION_SLOT %s LOGICAL pgoutput (SNAPSHOT 'export'%s)"
-                                .formatted(TableNames.quoted(slot), standbysMayKeepIt ? ", FAILOVER true" : ""))) {
-            if (!row.next()) {
-                throw new SQLException("CREATE_REPLICATION_SLOT gave no row");
-            }
-            NewSlot slotMade = new NewSlot(
-                    replication, Lsn.parse(row.getString("consistent_point")), row.getString("snapshot_name"));
-            made = true;
-            return slotMade;
-        } finally {
-            if (!made) {
-                replication.close();
-            }
+        String create = "CREATE_REPLICATION_SLOT %s LOGICAL pgoutput (SNAPSHOT 'export'%s)"
+                .formatted(TableNames.quoted(slot), standbysMayKeepIt ? ", FAILOVER true" : "");
+        try {
+            return Sql.one(
+                    replication,
+                    create,
+                    row -> new NewSlot(
+                            replication, Lsn.parse(row.getString("consistent_point")), row.getString("snapshot_name")));
+        } catch (SQLException | RuntimeException failed) {
+            replication.close();
+            throw failed;
         }
     }
 
@@ -73,40 +58,16 @@ public final class NewSlot implements AutoCloseable {
                            'proto_version', '1', 'publication_names', quote_ident(?), 'messages', 'true')
                  WHERE get_byte(data, 0) = ascii('M') AND position(? IN data) = 11
                 """;
-        try (Connection sql = connections.patient("tailrace-recover-" + slot);
-                PreparedStatement statement = sql.prepareStatement(query)) {
-            statement.setString(1, slot);
-            statement.setString(2, publication);
-            statement.setBytes(3, (prefix + '\0').getBytes(StandardCharsets.UTF_8));
-            try (ResultSet row = statement.executeQuery()) {
-                row.next();
-                return row.getLong(1);
-            }
+        try (Connection sql = connections.patient("tailrace-recover-" + slot)) {
+            byte[] start = (prefix + '\0').getBytes(StandardCharsets.UTF_8);
+            return Sql.one(sql, query, row -> row.getLong(1), slot, publication, start);
         }
-    }
-
-    /** Where it begins: everything that committed before is in the snapshot. */
-    public long beginsAt() {
-        return beginsAt;
-    }
-
-    /** For {@code SET TRANSACTION SNAPSHOT}. */
-    String snapshot() {
-        return snapshot;
     }
 
     /** Gives up the snapshot; who has taken it up keeps it, and the slot stays. */
     @Override
     public void close() throws SQLException {
         connection.close();
-    }
-
-    private static void drop(Connection sql, String slot) throws SQLException {
-        try (PreparedStatement statement = sql.prepareStatement(
-                "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = ?")) {
-            statement.setString(1, slot);
-            statement.executeQuery().close();
-        }
     }
 
     /** A slot begins where no transaction is open that began before it: one that was prepared and forgotten too, in any database. */
@@ -124,13 +85,6 @@ public final class NewSlot implements AutoCloseable {
                   FROM pg_prepared_xacts
                  ORDER BY began LIMIT 10
                 """;
-        try (Statement statement = sql.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            List<String> open = new ArrayList<>();
-            while (row.next()) {
-                open.add(row.getString(1));
-            }
-            return open;
-        }
+        return Sql.list(sql, query, row -> row.getString(1));
     }
 }

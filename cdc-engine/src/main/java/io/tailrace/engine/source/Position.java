@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.Objects;
 
 /**
  * How far the rows of a source are in Kafka. Written in the same Kafka transaction as the rows, so it is never ahead of them nor
@@ -24,7 +23,7 @@ import java.util.Objects;
  * @param index of that row among those of the transaction that share its LSN, from 0: the rows of one COPY or multi-row INSERT do
  * @param rowsLsn after this commit no row was read, only heartbeats; {@value #UNKNOWN_LSN} when the last rows belong to a transaction
  *     whose commit was not seen yet, or when that was not noted
- * @param readUpToMs commit time of the last transaction that was read, milliseconds since 1970 by the database's clock; 0 if unknown
+ * @param past what a recovery or a failover needs to know of the log before it
  * @param ties what it holds for, beside the database
  */
 public record Position(
@@ -37,7 +36,7 @@ public record Position(
         long lsn,
         int index,
         long rowsLsn,
-        long readUpToMs,
+        Past past,
         Ties ties) {
 
     /** No transaction has this id. */
@@ -67,14 +66,6 @@ public record Position(
         /** Of positions that were written before ids were noted. */
         public static final Ties UNKNOWN = new Ties("", "", "");
 
-        public Ties {
-            Objects.requireNonNull(publication, "publication");
-            Objects.requireNonNull(rawEvents, "rawEvents");
-            Objects.requireNonNull(rawCommands, "rawCommands");
-            Objects.requireNonNull(publicationVersion, "publicationVersion");
-            Objects.requireNonNull(refusal, "refusal");
-        }
-
         /** Without a refusal, to a publication of any version. */
         public Ties(String publication, String rawEvents, String rawCommands) {
             this(publication, rawEvents, rawCommands, "", "");
@@ -86,16 +77,43 @@ public record Position(
         }
     }
 
-    public Position {
-        Objects.requireNonNull(systemId, "systemId");
-        Objects.requireNonNull(slot, "slot");
-        Objects.requireNonNull(ties, "ties");
+    /** A row or message within its transaction. */
+    public record Row(long txId, long lsn, int index) {
+
+        public static final Row NONE = new Row(NO_TRANSACTION, 0, 0);
+
+        /** Whether the other is this row, or an earlier one of the same transaction. */
+        public boolean covers(Row other) {
+            int order = Lsn.compare(other.lsn, lsn);
+            return other.txId == txId && (order < 0 || (order == 0 && other.index <= index));
+        }
     }
+
+    /**
+     * Times are milliseconds since 1970 by the database's clock, and 0 if unknown.
+     *
+     * @param readUpToMs commit time of the last transaction that was read
+     * @param openSinceMs no unread transaction wrote before this time
+     * @param beforeFailover the last row that was published on an earlier timeline. If its transaction was prepared and the failover lost
+     *     the commit, it can be committed again behind other transactions.
+     */
+    public record Past(long readUpToMs, long openSinceMs, Row beforeFailover) {}
 
     /** One that is tied to nothing yet. */
     public Position(
             String systemId, int timeline, String slot, int epoch, long commitLsn, long txId, long lsn, int index) {
-        this(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, UNKNOWN_LSN, 0, Ties.UNKNOWN);
+        this(
+                systemId,
+                timeline,
+                slot,
+                epoch,
+                commitLsn,
+                txId,
+                lsn,
+                index,
+                UNKNOWN_LSN,
+                new Past(0, 0, Row.NONE),
+                Ties.UNKNOWN);
     }
 
     /** Where a slot begins that nothing was read from yet. */
@@ -123,28 +141,53 @@ public record Position(
     }
 
     private Position at(long commit, long atTxId, long atLsn, int atIndex, long rows) {
-        return new Position(systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, readUpToMs, ties);
+        return new Position(systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, past, ties);
     }
 
     /** The same on the timeline of a promoted standby. */
     public Position onTimeline(int newTimeline) {
-        return new Position(systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, ties);
+        Past next = newTimeline != timeline && isInRows() ? new Past(past.readUpToMs, past.openSinceMs, row()) : past;
+        return new Position(systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, next, ties);
+    }
+
+    /** Whether it lies in a transaction with rows whose commit was not read yet. */
+    boolean isInRows() {
+        return txId != NO_TRANSACTION && rowsLsn == UNKNOWN_LSN;
+    }
+
+    /** The last row or message that was read. */
+    public Row row() {
+        return new Row(txId, lsn, index);
     }
 
     /** The same, tied to what is there now. */
     public Position tiedTo(Ties known) {
-        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, known);
+        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, past, known);
     }
 
     /** The same with the commit time of the last transaction that was read. */
     public Position readUpTo(long commitMs) {
-        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, commitMs, ties);
+        return with(new Past(commitMs, past.openSinceMs, past.beforeFailover));
+    }
+
+    /** The same, once every transaction that wrote before this time has been read. */
+    public Position openSince(long timeMs) {
+        return with(new Past(past.readUpToMs, timeMs, past.beforeFailover));
+    }
+
+    /** Fills in unknown times. A first position and one of release 0.1.0 have none. */
+    public Position dated(long writtenMs) {
+        long read = past.readUpToMs == 0 ? writtenMs : past.readUpToMs;
+        return readUpTo(read).openSince(past.openSinceMs == 0 ? read : past.openSinceMs);
+    }
+
+    private Position with(Past other) {
+        return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, other, ties);
     }
 
     /** The same in a later epoch. */
     public Position inEpoch(int laterEpoch) {
-        return new Position(
-                systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, readUpToMs, ties);
+        return new Position(systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, past, ties);
     }
 
     /** The value of the position record: JSON, LSNs as PostgreSQL prints them. */
@@ -172,8 +215,18 @@ public record Position(
         if (rowsLsn != UNKNOWN_LSN) {
             json.put("lsnRows", Lsn.text(rowsLsn));
         }
-        if (readUpToMs != 0) {
-            json.put("readUpToMs", readUpToMs);
+        if (past.readUpToMs != 0) {
+            json.put("readUpToMs", past.readUpToMs);
+        }
+        if (past.openSinceMs != 0) {
+            json.put("openSinceMs", past.openSinceMs);
+        }
+        Row row = past.beforeFailover;
+        if (!row.equals(Row.NONE)) {
+            json.putObject("beforeFailover")
+                    .put("txId", row.txId)
+                    .put("lsn", Lsn.text(row.lsn))
+                    .put("index", row.index);
         }
         return json.toString();
     }
@@ -196,7 +249,10 @@ public record Position(
                     Lsn.parse(required(json, "lsn").asText()),
                     required(json, "index").asInt(),
                     Lsn.parse(json.path("lsnRows").asText("0/0")),
-                    json.path("readUpToMs").asLong(0),
+                    new Past(
+                            json.path("readUpToMs").asLong(),
+                            json.path("openSinceMs").asLong(),
+                            row(json.path("beforeFailover"))),
                     new Ties(
                             json.path("publicationId").asText(""),
                             json.path("rawEventsId").asText(""),
@@ -206,6 +262,13 @@ public record Position(
         } catch (JsonProcessingException notJson) {
             throw new IllegalArgumentException("'" + text + "' is no position", notJson);
         }
+    }
+
+    private static Row row(JsonNode json) {
+        return new Row(
+                json.path("txId").asLong(),
+                Lsn.parse(json.path("lsn").asText("0/0")),
+                json.path("index").asInt());
     }
 
     private static JsonNode required(JsonNode json, String key) {

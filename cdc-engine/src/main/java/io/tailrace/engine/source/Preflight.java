@@ -1,15 +1,14 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.Position.Ties;
 import io.tailrace.engine.source.SourceFacts.Owner;
-import io.tailrace.engine.source.SourceFacts.Publication;
 import io.tailrace.engine.source.SourceFacts.Slot;
+import io.tailrace.schema.Publication;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Whether streaming from a source would lose or double rows. Pure: facts in, problems out. Debezium and the server report next to
@@ -20,15 +19,8 @@ import java.util.Set;
  * @param slotName of this engine
  * @param publicationName of this engine
  * @param tables that must be published
- * @param columns that must be published of each, by table name
  */
-public record Preflight(
-        String namespace,
-        String database,
-        String slotName,
-        String publicationName,
-        TableNames tables,
-        Map<String, Set<String>> columns) {
+public record Preflight(String namespace, String database, String slotName, String publicationName, TableNames tables) {
 
     private static final String MIGRATE = "Run: tailrace db migrate";
 
@@ -48,28 +40,16 @@ public record Preflight(
      * @param passing whether it may pass by itself, so that waiting is right
      * @param gap what it leaves behind
      */
-    public record Problem(String text, boolean passing, Gap gap) {
+    public record Problem(String text, boolean passing, Gap gap) {}
 
-        /** One that leaves nothing behind when it has passed. */
-        public Problem(String text, boolean passing) {
-            this(text, passing, Gap.NONE);
-        }
-    }
-
-    /** What to do about the position. */
-    public sealed interface Start {
-        /** Go on from there. */
-        record Resume(Position from) implements Start {}
-
-        /** Nothing was ever read: begin where the slot begins. */
-        record Seed(Position from) implements Start {}
-
-        /** Neither can be done without losing or doubling rows. */
-        record Refused(List<Problem> problems) implements Start {}
-    }
-
-    public Preflight {
-        columns = Map.copyOf(columns);
+    /** What the engine of a configuration expects. */
+    public static Preflight of(TailraceConfig config) {
+        return new Preflight(
+                config.namespace().value(),
+                config.source().database(),
+                config.slot(),
+                config.publication(),
+                config.source().tables());
     }
 
     /** What can be said before the position is known. */
@@ -85,7 +65,8 @@ public record Preflight(
     public List<Problem> ground(SourceFacts facts) {
         List<Problem> problems = new ArrayList<>();
         if (facts.inRecovery()) {
-            problems.add(new Problem("The database is in recovery: it is a standby, or it is still starting", true));
+            problems.add(new Problem(
+                    "The database is in recovery: it is a standby, or it is still starting", true, Gap.NONE));
         }
         if (!facts.walLevel().equals("logical")) {
             problems.add(
@@ -105,45 +86,67 @@ public record Preflight(
         }
         // Without an owner nothing was migrated, and the migration makes it.
         if (facts.owner().isPresent() || facts.publication().isPresent()) {
-            problems.addAll(new PublicationRules(publicationName, tables, columns).problems(facts));
+            problems.addAll(publicationRules().problems(facts));
         }
         facts.slot().filter(found -> !isUsable(found)).ifPresent(found -> problems.add(foreign(found)));
         return List.copyOf(problems);
     }
 
     /**
-     * Where to start.
+     * Judges the source together with the last position in Kafka.
      *
-     * @param position the last one in Kafka
-     * @param rawEvents id of the topic of that name as it is there now
-     * @param rawCommands the same of the commands
+     * @param rawEvents the current id of that topic; empty if it is missing
+     * @param rawCommands the same for commands
      */
-    public Start start(SourceFacts facts, Optional<Position> position, String rawEvents, String rawCommands) {
-        Ties now = ties(facts, rawEvents, rawCommands);
-        if (position.isPresent()) {
-            Position last = LogRules.withoutHeartbeatsOfThePast(facts, position.get());
-            List<Problem> problems = new LogRules(slotName).problems(facts, last);
-            remade(facts, last, now, problems);
-            if (problems.isEmpty() && gap(facts.publication()).isEmpty()) {
-                if (last.ties().refusal().isEmpty()) {
-                    new PublicationRules(publicationName, tables, columns)
-                            .alteredSince(last, facts)
-                            .ifPresent(problems::add);
-                } else {
-                    problems.add(remembered(last.ties().refusal()));
-                }
-            }
-            return problems.isEmpty()
-                    ? new Start.Resume(last.onTimeline(facts.timeline()).tiedTo(now))
-                    : new Start.Refused(problems);
+    public Assessment assess(SourceFacts facts, Optional<Position> last, String rawEvents, String rawCommands) {
+        Ties now = new Ties(
+                facts.publication().map(Publication::id).orElse(""),
+                rawEvents,
+                rawCommands,
+                version(facts.publication()),
+                "");
+        List<Problem> problems = new ArrayList<>();
+        Position from;
+        if (last.isPresent()) {
+            from = LogRules.withoutHeartbeatsOfThePast(facts, last.get());
+            problems.addAll(new LogRules(slotName).problems(facts, from));
+            remade(facts, from, now, problems);
+        } else {
+            long begin = facts.slot().map(Slot::confirmedLsn).orElse(0L);
+            from = Position.seed(facts.systemId(), facts.timeline(), slotName, begin);
+            firstStart(facts, begin).map(Preflight::refusal).ifPresent(problems::add);
         }
-        Optional<Slot> slot = facts.slot();
-        if (slot.isEmpty()) {
-            return refused(slotMissing(facts));
+        Optional<Position> next = Optional.empty();
+        if (problems.isEmpty()) {
+            next = Optional.of(from.onTimeline(facts.timeline()).tiedTo(now));
+            pastGap(facts, from.ties()).ifPresent(problems::add);
         }
-        long begin = slot.get().confirmedLsn();
+        return new Assessment(facts, last, now, problems(facts), problems, next);
+    }
+
+    /** Changes whenever the publication is altered; empty if it is missing. */
+    String version(Optional<Publication> publication) {
+        return publication.map(publicationRules()::version).orElse("");
+    }
+
+    private Optional<Problem> pastGap(SourceFacts facts, Ties then) {
+        // A gap that is still open has a more exact message.
+        if (publicationRules().problems(facts).stream().anyMatch(problem -> problem.gap() == Gap.PUBLICATION)) {
+            return Optional.empty();
+        }
+        return then.refusal().isEmpty()
+                ? facts.publication()
+                        .flatMap(found -> publicationRules().alteredSince(then.publicationVersion(), found))
+                : Optional.of(remembered(then.refusal()));
+    }
+
+    /** Why an engine without a position cannot begin where the slot begins. */
+    private Optional<String> firstStart(SourceFacts facts, long begin) {
+        if (facts.slot().isEmpty()) {
+            return Optional.of(slotMissing(facts));
+        }
         if (facts.owner().map(Owner::started).orElse(false)) {
-            return refused(
+            return Optional.of(
                     "The position of slot %s is lost: rows were captured before, and the positions topic has no record of how far."
                                     .formatted(slotName)
                             + " The slot itself is confirmed up to %s; rows after that may be in the raw topics already, or not."
@@ -151,42 +154,14 @@ public record Preflight(
                             + WayOut.of(begin, facts.flushLsn())
                             + WayOut.or("restore the topic of the positions, if there is a copy of it"));
         }
-        Optional<Long> created = facts.owner().flatMap(Owner::slotCreatedLsn);
-        if (created.isPresent() && Lsn.compare(begin, created.get()) > 0) {
-            return refused(
-                    "Slot %s was moved before anything was read from it: it was made at %s and is confirmed up to %s."
-                                    .formatted(slotName, Lsn.text(created.get()), Lsn.text(begin))
-                            + " Rows committed in between were captured by nobody; they are still in the tables. Whoever"
-                            + " reads from this slot must stop."
-                            + WayOut.of(created.get(), begin));
-        }
-        return new Start.Seed(Position.seed(facts.systemId(), facts.timeline(), slotName, begin)
-                .tiedTo(now));
-    }
-
-    /** Where the slot can be read on if the rows that the publication skipped are disregarded; empty if it cannot. */
-    public Optional<Position> despitePublication(
-            SourceFacts facts, Position last, String rawEvents, String rawCommands) {
-        Ties then = last.ties();
-        Position unversioned = last.tiedTo(new Ties(then.publication(), then.rawEvents(), then.rawCommands()));
-        return start(facts, Optional.of(unversioned), rawEvents, rawCommands) instanceof Start.Resume resume
-                ? Optional.of(resume.from())
-                : Optional.empty();
-    }
-
-    /** What a position is tied to from now on. */
-    public static Ties ties(SourceFacts facts, String rawEvents, String rawCommands) {
-        return new Ties(
-                facts.publication().map(Publication::id).orElse(""),
-                rawEvents,
-                rawCommands,
-                facts.publication().map(Publication::version).orElse(""),
-                "");
-    }
-
-    /** Why rows that are committed now are passed over by the publication; empty when none are. */
-    public Optional<Problem> gap(Optional<Publication> publication) {
-        return new PublicationRules(publicationName, tables, columns).gap(publication);
+        return facts.owner()
+                .flatMap(Owner::slotCreatedLsn)
+                .filter(created -> Lsn.compare(begin, created) > 0)
+                .map(created ->
+                        "Slot %s was moved before anything was read from it: it was made at %s and is confirmed up to %s."
+                                        .formatted(slotName, Lsn.text(created), Lsn.text(begin))
+                                + " Rows committed in between were captured by nobody; they are still in the tables. Whoever"
+                                + " reads from this slot must stop." + WayOut.of(created, begin));
     }
 
     private void owner(Optional<Owner> owner, List<Problem> problems) {
@@ -274,7 +249,14 @@ public record Preflight(
                                     .formatted(publicationName, Lsn.text(position.commitLsn()))
                             + WayOut.of(position.commitLsn(), facts.flushLsn())));
         }
-        for (String topic : remadeTopics(then, now)) {
+        List<String> topics = new ArrayList<>();
+        if (differ(then.rawEvents(), now.rawEvents())) {
+            topics.add(namespace + ".raw.events");
+        }
+        if (differ(then.rawCommands(), now.rawCommands())) {
+            topics.add(namespace + ".raw.commands");
+        }
+        for (String topic : topics) {
             problems.add(refusal(
                     "Topic %s was deleted and made again since the last position (%s): the rows that it held are gone, those that the router had not read among them. No gap in the log, but one in the topic."
                                     .formatted(topic, Lsn.text(position.commitLsn()))
@@ -283,17 +265,6 @@ public record Preflight(
                             + "\n  --from-table publishes every row of the tables that the new topic lacks, also those that were delivered"
                             + "\n  from the old one; --since leaves out rows older than an instant"));
         }
-    }
-
-    private List<String> remadeTopics(Ties then, Ties now) {
-        List<String> remade = new ArrayList<>();
-        if (differ(then.rawEvents(), now.rawEvents())) {
-            remade.add(namespace + ".raw.events");
-        }
-        if (differ(then.rawCommands(), now.rawCommands())) {
-            remade.add(namespace + ".raw.commands");
-        }
-        return remade;
     }
 
     private static boolean differ(String then, String now) {
@@ -313,20 +284,15 @@ public record Preflight(
         return "Slot %s is missing.%s".formatted(slotName, rows) + WayOut.of(from, facts.flushLsn());
     }
 
-    private static Start refused(String text) {
-        return new Start.Refused(List.of(refusal(text)));
-    }
-
-    /** The publication may have skipped rows; the refusal holds until a recovery. */
-    static Problem gap(String text) {
-        return new Problem(text, false, Gap.PUBLICATION);
-    }
-
     static Problem remembered(String reason) {
         return refusal("An engine was refused here, and no recovery was run since. It said then: " + reason);
     }
 
     static Problem refusal(String text) {
-        return new Problem(text, false);
+        return new Problem(text, false, Gap.NONE);
+    }
+
+    private PublicationRules publicationRules() {
+        return new PublicationRules(publicationName, tables);
     }
 }

@@ -1,16 +1,15 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.engine.source.SourceFacts.Publication;
+import io.tailrace.contract.Daemons;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Publication;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -53,11 +52,11 @@ public final class SlotWatch implements AutoCloseable {
     private final SourceConnections connections;
     private final String slot;
     private final Clock clock;
-    private final Consumer<Optional<SlotFigures>> told;
-    private final Source source;
-    private final Consumer<Optional<Publication>> published;
+    private final Preflight expected;
     private final ScheduledExecutorService beat;
-    private final Object telling = new Object();
+
+    private volatile Optional<SlotFigures> figures = Optional.empty();
+    private volatile Consumer<String> published = version -> {};
 
     // Of the beat's thread, until the watch is closed.
     private volatile @Nullable Connection connection;
@@ -65,30 +64,27 @@ public final class SlotWatch implements AutoCloseable {
 
     private boolean failoverMissing;
 
-    /**
-     * A watch that has not begun.
-     *
-     * @param told is given what was seen on each beat, or nothing when there is no such slot or nobody answers
-     * @param published is given the publication on each beat on which the server answers
-     */
-    public SlotWatch(
-            SourceConnections connections,
-            Source source,
-            String slot,
-            Clock clock,
-            Consumer<Optional<SlotFigures>> told,
-            Consumer<Optional<Publication>> published) {
-        this.source = Objects.requireNonNull(source);
-        this.published = Objects.requireNonNull(published);
-        this.connections = Objects.requireNonNull(connections);
-        this.slot = Objects.requireNonNull(slot);
-        this.clock = Objects.requireNonNull(clock);
-        this.told = Objects.requireNonNull(told);
-        this.beat = Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "tailrace-watch-" + slot);
-            thread.setDaemon(true);
-            return thread;
-        });
+    /** A watch that has not begun. */
+    public SlotWatch(SourceConnections connections, Preflight expected, Clock clock) {
+        this.connections = connections;
+        this.expected = expected;
+        this.slot = expected.slotName();
+        this.clock = clock;
+        this.beat = Daemons.timer("tailrace-watch-" + slot, 1);
+    }
+
+    /** The result of the last check; empty if there is no slot, the server does not answer, or the watch is closed. */
+    public Optional<SlotFigures> figures() {
+        return beat.isShutdown() ? Optional.empty() : figures;
+    }
+
+    /** Sets what to do when the publication is seen in another version. Replaces the previous action. */
+    public void onPublicationChange(String version, Runnable action) {
+        published = seen -> {
+            if (!seen.equals(version)) {
+                action.run();
+            }
+        };
     }
 
     /** Begins, with the first look at once. */
@@ -102,10 +98,6 @@ public final class SlotWatch implements AutoCloseable {
     public void close() {
         beat.shutdownNow();
         drop();
-        // What is known ages from here on. A look that is under way must not have the last word.
-        synchronized (telling) {
-            told.accept(Optional.empty());
-        }
     }
 
     private void look() {
@@ -120,12 +112,8 @@ public final class SlotWatch implements AutoCloseable {
             LOG.warn("The watch of the slot failed: slot={}", slot, bug);
             drop();
         }
-        synchronized (telling) {
-            if (!beat.isShutdown()) {
-                seen.ifPresent(this::edges);
-                told.accept(seen);
-            }
-        }
+        seen.ifPresent(this::edges);
+        figures = seen;
     }
 
     private Optional<SlotFigures> ask() throws SQLException {
@@ -134,31 +122,25 @@ public final class SlotWatch implements AutoCloseable {
             kept = connections.sql("tailrace-watch-" + slot);
             connection = kept;
         }
-        published.accept(source.publication(kept));
+        published.accept(expected.version(Publication.read(kept, expected.publicationName())));
         Instant asked = clock.instant();
-        try (PreparedStatement statement = kept.prepareStatement(QUERY)) {
-            statement.setString(1, slot);
-            try (ResultSet row = statement.executeQuery()) {
-                if (!row.next()) {
-                    return Optional.empty();
-                }
-                // Halfway through the question is as good a guess as there is of when the server looked at its clock.
-                Duration travel = Duration.between(asked, clock.instant());
-                Instant here = asked.plus(travel.dividedBy(2));
-                long safe = row.getLong("safe_wal_size");
-                Optional<Long> safeBytes = row.wasNull() ? Optional.empty() : Optional.of(safe);
-                return Optional.of(new SlotFigures(
-                        row.getLong("end_lsn"),
-                        row.getLong("retained"),
-                        row.getLong("unconfirmed"),
-                        safeBytes,
-                        row.getString("wal_status"),
-                        row.getBoolean("active"),
-                        row.getBoolean("waits"),
-                        Optional.ofNullable(row.getString("failover")).map(Boolean::valueOf),
-                        Duration.between(here, Instant.ofEpochMilli(row.getLong("server_millis")))));
-            }
-        }
+        return Sql.first(kept, QUERY, row -> read(row, asked), slot);
+    }
+
+    private SlotFigures read(ResultSet row, Instant asked) throws SQLException {
+        // Halfway through the question is as good a guess as there is of when the server looked at its clock.
+        Duration travel = Duration.between(asked, clock.instant());
+        Instant here = asked.plus(travel.dividedBy(2));
+        return new SlotFigures(
+                row.getLong("end_lsn"),
+                row.getLong("retained"),
+                row.getLong("unconfirmed"),
+                Optional.ofNullable(Sql.nullableLong(row, "safe_wal_size")),
+                row.getString("wal_status"),
+                row.getBoolean("active"),
+                row.getBoolean("waits"),
+                Optional.ofNullable(row.getString("failover")).map(Boolean::valueOf),
+                Duration.between(here, Instant.ofEpochMilli(row.getLong("server_millis"))));
     }
 
     private void edges(SlotFigures seen) {
@@ -191,14 +173,7 @@ public final class SlotWatch implements AutoCloseable {
     }
 
     private void drop() {
-        Connection kept = connection;
+        SourceConnections.closeQuietly(connection);
         connection = null;
-        if (kept != null) {
-            try {
-                kept.close();
-            } catch (SQLException e) {
-                LOG.debug("The watch's connection did not close in order", e);
-            }
-        }
     }
 }

@@ -2,20 +2,16 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.SourceFacts.Owner;
-import io.tailrace.engine.source.SourceFacts.Publication;
 import io.tailrace.engine.source.SourceFacts.Slot;
 import io.tailrace.engine.source.SourceFacts.TimelineSwitch;
 import io.tailrace.engine.source.SourceFacts.TransactionStatus;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Publication;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,15 +33,27 @@ public final class Source {
 
     private static final Duration TERMINATION = Duration.ofSeconds(3);
 
+    private static final String SERVER = """
+            SELECT pg_is_in_recovery() AS in_recovery,
+                   CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn() END::text AS flush_lsn,
+                   current_setting('wal_level') AS wal_level,
+                   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_sender_timeout') AS timeout_ms
+            """;
+
     private final SourceConnections connections;
     private final Preflight expected;
     private final String applicationName;
 
     /** The source that these connections lead to. */
     public Source(SourceConnections connections, Preflight expected) {
-        this.connections = Objects.requireNonNull(connections);
-        this.expected = Objects.requireNonNull(expected);
+        this.connections = connections;
+        this.expected = expected;
         this.applicationName = "tailrace-engine-" + expected.slotName();
+    }
+
+    /** The problems that the database shows without a position. */
+    public List<Preflight.Problem> problems() throws SQLException {
+        return expected.problems(facts());
     }
 
     /** Reads what the pre-flight judges. Needs no lock and no more than the role's own rights. */
@@ -58,21 +66,23 @@ public final class Source {
         try (Connection replication = connections.replication(applicationName);
                 Connection sql = connections.sql(applicationName)) {
             Identity identity = identify(replication);
-            Server server = server(sql);
             Optional<Owner> owner = owner(sql);
-            return new SourceFacts(
-                    identity.systemId(),
-                    identity.timeline(),
-                    history(replication, identity.timeline()),
-                    server.flushLsn(),
-                    server.inRecovery(),
-                    server.walLevel(),
-                    server.walSenderTimeoutMs(),
-                    slot(sql),
-                    publication(sql),
-                    owner,
-                    owner.isPresent() ? rowsExist(sql) : Optional.empty(),
-                    status(sql, last.map(Position::txId).orElse(Position.NO_TRANSACTION)));
+            return Sql.one(
+                    sql,
+                    SERVER,
+                    server -> new SourceFacts(
+                            identity.systemId(),
+                            identity.timeline(),
+                            history(replication, identity.timeline()),
+                            Lsn.parse(server.getString("flush_lsn")),
+                            server.getBoolean("in_recovery"),
+                            server.getString("wal_level"),
+                            server.getLong("timeout_ms"),
+                            slot(sql),
+                            Publication.read(sql, expected.publicationName()),
+                            owner,
+                            owner.isPresent() ? rowsExist(sql) : Optional.empty(),
+                            status(sql, last.map(Position::txId).orElse(Position.NO_TRANSACTION))));
         }
     }
 
@@ -92,10 +102,8 @@ public final class Source {
                     "Slot is still in use by a former holder, which is ended: slot={} pid={}",
                     expected.slotName(),
                     streaming.get());
-            try (PreparedStatement statement = sql.prepareStatement("SELECT pg_terminate_backend(?, ?)")) {
-                statement.setInt(1, streaming.get());
-                statement.setLong(2, TERMINATION.toMillis());
-                statement.executeQuery().close();
+            try {
+                Sql.run(sql, "SELECT pg_terminate_backend(?, ?)", streaming.get(), TERMINATION.toMillis());
             } catch (SQLException e) {
                 if (!FORBIDDEN.equals(e.getSQLState())) {
                     throw e;
@@ -148,15 +156,10 @@ public final class Source {
 
     private void update(String assignment, Object... values) throws SQLException {
         String update = "UPDATE %s SET %s".formatted(expected.tables().qualified(TableNames.SOURCE), assignment);
-        try (Connection sql = connections.sql(applicationName);
-                Statement local = sql.createStatement();
-                PreparedStatement statement = sql.prepareStatement(update)) {
+        try (Connection sql = connections.sql(applicationName)) {
             // While a synchronous standby is away a commit waits for it, also after its client has given up.
-            local.execute("SET synchronous_commit = local");
-            for (int i = 0; i < values.length; i++) {
-                statement.setObject(i + 1, values[i]);
-            }
-            statement.executeUpdate();
+            Sql.run(sql, "SET synchronous_commit = local");
+            Sql.run(sql, update, values);
         }
     }
 
@@ -165,66 +168,36 @@ public final class Source {
      * standby: one that is away would hold up the reader of the log, and each heartbeat would leave a backend behind that waits.
      */
     public String heartbeatQuery() {
-        return "SELECT pg_logical_emit_message(true, '%s', '%s'), set_config('synchronous_commit', 'local', true)"
+        return ("SELECT pg_logical_emit_message(true, '%s', '%s ' || pg_snapshot_xmin(pg_current_snapshot())::text),"
+                        + " set_config('synchronous_commit', 'local', true)")
                 .formatted(HEARTBEAT_PREFIX, expected.slotName());
     }
 
     /** Writes a heartbeat now. */
     public void heartbeat() throws SQLException {
-        try (Connection sql = connections.sql(applicationName);
-                Statement statement = sql.createStatement()) {
-            statement.execute(heartbeatQuery());
+        try (Connection sql = connections.sql(applicationName)) {
+            Sql.run(sql, heartbeatQuery());
         }
     }
 
-    private record Identity(String systemId, int timeline) {}
+    record Identity(String systemId, int timeline) {}
 
-    private record Server(long flushLsn, boolean inRecovery, String walLevel, long walSenderTimeoutMs) {}
-
-    private static Identity identify(Connection replication) throws SQLException {
-        try (Statement statement = replication.createStatement();
-                ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
-            required(row, "IDENTIFY_SYSTEM");
-            return new Identity(row.getString("systemid"), row.getInt("timeline"));
-        }
+    static Identity identify(Connection replication) throws SQLException {
+        return Sql.one(
+                replication, "IDENTIFY_SYSTEM", row -> new Identity(row.getString("systemid"), row.getInt("timeline")));
     }
 
     private static List<TimelineSwitch> history(Connection replication, int timeline) throws SQLException {
-        List<TimelineSwitch> history = new ArrayList<>();
         if (timeline <= 1) {
-            return history; // The first one has no history file.
+            return List.of(); // The first one has no history file.
         }
-        try (Statement statement = replication.createStatement();
-                ResultSet row = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
-            required(row, "TIMELINE_HISTORY");
-            byte[] content = row.getBytes("content");
-            String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", -1);
-            for (String line : lines) {
-                String[] fields = line.strip().split("\\s+", 3);
-                if (fields.length >= 2 && !fields[0].startsWith("#")) {
-                    history.add(new TimelineSwitch(Integer.parseInt(fields[0]), Lsn.parse(fields[1])));
-                }
-            }
-        }
-        return history;
-    }
-
-    private static Server server(Connection sql) throws SQLException {
-        String query = """
-                SELECT pg_is_in_recovery() AS in_recovery,
-                       CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn() END::text AS flush_lsn,
-                       current_setting('wal_level') AS wal_level,
-                       (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_sender_timeout') AS timeout_ms
-                """;
-        try (Statement statement = sql.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            required(row, "the server's settings");
-            return new Server(
-                    Lsn.parse(row.getString("flush_lsn")),
-                    row.getBoolean("in_recovery"),
-                    row.getString("wal_level"),
-                    row.getLong("timeout_ms"));
-        }
+        byte[] file = Sql.one(replication, "TIMELINE_HISTORY " + timeline, row -> row.getBytes("content"));
+        return new String(file, StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.strip().split("\\s+", 3))
+                .filter(fields -> fields.length >= 2 && !fields[0].startsWith("#"))
+                .map(fields -> new TimelineSwitch(Integer.parseInt(fields[0]), Lsn.parse(fields[1])))
+                .toList();
     }
 
     private Optional<Slot> slot(Connection sql) throws SQLException {
@@ -237,29 +210,18 @@ public final class Source {
                   FROM pg_replication_slots s
                  WHERE slot_name = ?
                 """;
-        try (PreparedStatement statement = sql.prepareStatement(query)) {
-            statement.setString(1, expected.slotName());
-            try (ResultSet row = statement.executeQuery()) {
-                if (!row.next()) {
-                    return Optional.empty();
-                }
-                int pid = row.getInt("active_pid");
-                Optional<Integer> activePid = row.wasNull() ? Optional.empty() : Optional.of(pid);
-                return Optional.of(new Slot(
+        return Sql.first(
+                sql,
+                query,
+                row -> new Slot(
                         row.getString("slot_type"),
                         row.getString("plugin"),
                         row.getString("database"),
                         Lsn.parse(row.getString("confirmed")),
-                        activePid,
+                        Optional.ofNullable(row.getObject("active_pid", Integer.class)),
                         row.getString("wal_status"),
-                        row.getString("invalidation")));
-            }
-        }
-    }
-
-    /** The publication of the engine, over a connection that is kept. */
-    Optional<Publication> publication(Connection sql) throws SQLException {
-        return new PublicationReader(expected).read(sql);
+                        row.getString("invalidation")),
+                expected.slotName());
     }
 
     private static TransactionStatus status(Connection sql, long txId) throws SQLException {
@@ -271,16 +233,12 @@ public final class Source {
                 SELECT pg_xact_status(greatest(latest + (? - latest)::bit(32)::int, 0)::text::xid8)
                   FROM (SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint AS latest) server
                 """;
-        try (PreparedStatement statement = sql.prepareStatement(query)) {
-            statement.setLong(1, txId);
-            try (ResultSet row = statement.executeQuery()) {
-                required(row, "pg_xact_status");
-                return switch (String.valueOf(row.getString(1))) {
-                    case "aborted" -> TransactionStatus.ABORTED;
-                    case "in progress" -> TransactionStatus.IN_PROGRESS;
-                    default -> TransactionStatus.COMMITTED;
-                };
-            }
+        try {
+            return switch (Sql.one(sql, query, row -> String.valueOf(row.getString(1)), txId)) {
+                case "aborted" -> TransactionStatus.ABORTED;
+                case "in progress" -> TransactionStatus.IN_PROGRESS;
+                default -> TransactionStatus.COMMITTED;
+            };
         } catch (SQLException e) {
             if (ID_IN_THE_FUTURE.equals(e.getSQLState())) {
                 return TransactionStatus.ABORTED;
@@ -291,13 +249,8 @@ public final class Source {
 
     private Optional<Owner> owner(Connection sql) throws SQLException {
         String table = expected.tables().qualified(TableNames.SOURCE);
-        try (PreparedStatement exists = sql.prepareStatement("SELECT to_regclass(?) IS NOT NULL")) {
-            exists.setString(1, table);
-            try (ResultSet row = exists.executeQuery()) {
-                if (!row.next() || !row.getBoolean(1)) {
-                    return Optional.empty();
-                }
-            }
+        if (!Sql.isTrue(sql, "SELECT to_regclass(?) IS NOT NULL", table)) {
+            return Optional.empty();
         }
         // to_jsonb: the schema of release 0.1.0 lacks the column.
         String query = """
@@ -305,20 +258,16 @@ public final class Source {
                        coalesce(to_jsonb(s) ->> 'refusal', '') AS refusal
                   FROM %s s
                 """.formatted(table);
-        try (Statement statement = sql.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            if (!row.next()) {
-                return Optional.empty();
-            }
-            String created = row.getString("created");
-            return Optional.of(new Owner(
-                    row.getString("namespace"),
-                    row.getString("slot"),
-                    row.getString("publication"),
-                    created == null ? Optional.empty() : Optional.of(Lsn.parse(created)),
-                    row.getBoolean("started"),
-                    row.getString("refusal")));
-        }
+        return Sql.first(
+                sql,
+                query,
+                row -> new Owner(
+                        row.getString("namespace"),
+                        row.getString("slot"),
+                        row.getString("publication"),
+                        Optional.ofNullable(row.getString("created")).map(Lsn::parse),
+                        row.getBoolean("started"),
+                        row.getString("refusal")));
     }
 
     /** Only for a better message, so a role without SELECT is no problem. */
@@ -327,18 +276,11 @@ public final class Source {
                 .formatted(
                         expected.tables().qualified(expected.tables().outbox()),
                         expected.tables().qualified(expected.tables().internalCommand()));
-        try (Statement statement = sql.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            return row.next() ? Optional.of(row.getBoolean(1)) : Optional.empty();
+        try {
+            return Optional.of(Sql.isTrue(sql, query));
         } catch (SQLException notAllowedOrMissing) {
             LOG.debug("Whether there are rows cannot be seen", notAllowedOrMissing);
             return Optional.empty();
-        }
-    }
-
-    private static void required(ResultSet row, String what) throws SQLException {
-        if (!row.next()) {
-            throw new SQLException(what + " gave no row");
         }
     }
 }

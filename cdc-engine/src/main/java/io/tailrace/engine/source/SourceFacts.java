@@ -1,8 +1,8 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.schema.Publication;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * What a source says of itself: read at one moment, judged by {@link Preflight}.
@@ -65,40 +65,6 @@ public record SourceFacts(
             String invalidation) {}
 
     /**
-     * A publication with what it publishes.
-     *
-     * @param id which one of those that had this name
-     * @param version {@code owner/xmin} of the publication, then {@code oid/xmin} of its entry for each captured table, separated by spaces
-     * @param alteredWithTable the entries of the version whose transaction also created or altered a column of a captured table
-     */
-    public record Publication(
-            String id,
-            boolean insert,
-            boolean update,
-            boolean delete,
-            boolean truncate,
-            boolean viaRoot,
-            List<Table> tables,
-            String version,
-            Set<String> alteredWithTable) {
-
-        /** One of no particular version. */
-        public Publication(
-                String id,
-                boolean insert,
-                boolean update,
-                boolean delete,
-                boolean truncate,
-                boolean viaRoot,
-                List<Table> tables) {
-            this(id, insert, update, delete, truncate, viaRoot, tables, "", Set.of());
-        }
-    }
-
-    /** A table of a publication. */
-    public record Table(String schema, String name, Set<String> columns, boolean filtered) {}
-
-    /**
      * The row of the source table.
      *
      * @param slotCreatedLsn where the slot began, if it was noted
@@ -111,14 +77,7 @@ public record SourceFacts(
             String publication,
             Optional<Long> slotCreatedLsn,
             boolean started,
-            String refusal) {
-
-        /** One without a stored refusal. */
-        public Owner(
-                String namespace, String slot, String publication, Optional<Long> slotCreatedLsn, boolean started) {
-            this(namespace, slot, publication, slotCreatedLsn, started, "");
-        }
-    }
+            String refusal) {}
 
     public SourceFacts {
         history = List.copyOf(history);

@@ -1,9 +1,8 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 
 /**
  * The last look at the slot, over the very connection that is about to stream. Between the pre-flight and this moment the slot may have
@@ -16,29 +15,19 @@ public final class StreamedSlot {
 
     /** @throws IllegalStateException when the stream would not begin at the position; the next run's pre-flight names the way out */
     public static void verify(Connection replication, Position from) throws SQLException {
+        if (!Source.identify(replication).equals(new Source.Identity(from.systemId(), from.timeline()))) {
+            throw new IllegalStateException(
+                    "the database is another server, or on another timeline, than a moment ago");
+        }
         // A walsender takes SQL, but no parameters; the name of a slot has nothing to quote.
-        String slot = "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = '%s'"
-                .formatted(from.slot());
-        try (Statement statement = replication.createStatement()) {
-            try (ResultSet server = statement.executeQuery("IDENTIFY_SYSTEM")) {
-                if (!server.next()
-                        || !from.systemId().equals(server.getString("systemid"))
-                        || from.timeline() != server.getInt("timeline")) {
-                    throw new IllegalStateException(
-                            "the database is another server, or on another timeline, than a moment ago");
-                }
-            }
-            try (ResultSet found = statement.executeQuery(slot)) {
-                String confirmed = found.next() ? found.getString(1) : null;
-                if (confirmed == null) {
-                    throw missing(from.slot());
-                }
-                if (Lsn.compare(Lsn.parse(confirmed), from.commitLsn()) > 0) {
-                    throw new IllegalStateException(
-                            "slot %s was moved or made again a moment ago: it begins at %s, after the position %s"
-                                    .formatted(from.slot(), confirmed, Lsn.text(from.commitLsn())));
-                }
-            }
+        String query = "SELECT confirmed_flush_lsn::text FROM pg_replication_slots"
+                + " WHERE slot_name = '%s' AND confirmed_flush_lsn IS NOT NULL".formatted(from.slot());
+        String confirmed =
+                Sql.first(replication, query, row -> row.getString(1)).orElseThrow(() -> missing(from.slot()));
+        if (Lsn.compare(Lsn.parse(confirmed), from.commitLsn()) > 0) {
+            throw new IllegalStateException(
+                    "slot %s was moved or made again a moment ago: it begins at %s, after the position %s"
+                            .formatted(from.slot(), confirmed, Lsn.text(from.commitLsn())));
         }
     }
 

@@ -3,11 +3,9 @@ package io.tailrace.engine.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
-import io.tailrace.engine.EngineMetrics;
 import io.tailrace.engine.capture.CaptureSettings;
 import io.tailrace.engine.capture.ChangeMapper;
 import io.tailrace.engine.capture.SizeLimit;
@@ -25,6 +23,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -62,7 +61,8 @@ class BatchPublisherTest {
 
             assertThat(publishing.transactions).containsExactly(3 * FLOOD);
             assertThat(stack.reader().read(publishing.topic)).hasSize(3 * FLOOD);
-            assertThat(publishing.positions.last()).contains(publishing.cursor.position());
+            assertThat(publishing.positions.last())
+                    .contains(publishing.cursor.position().dated(0));
         }
     }
 
@@ -141,7 +141,7 @@ class BatchPublisherTest {
         private final AtomicLong nanos = new AtomicLong(1);
         private final List<Integer> transactions = new ArrayList<>();
         private final ResumeCursor cursor = new ResumeCursor(Position.seed("system", 1, "slot", 800));
-        private final CommittedOffsets.Desk desk = new CommittedOffsets.Desk(cursor.position());
+
         private final String topic;
         private final PositionTopic positions;
         private final RawProducer producer;
@@ -168,8 +168,8 @@ class BatchPublisherTest {
                             new SizeLimit(1 << 20))),
                     cursor,
                     producer,
-                    desk,
-                    new EngineMetrics(new SimpleMeterRegistry(), "slot", Clock.fixed(NOW, ZoneOffset.UTC)),
+                    new Progress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
+                    batch -> {},
                     this::reached,
                     nanos::get);
         }
@@ -213,7 +213,6 @@ class BatchPublisherTest {
         @Override
         public void close() {
             producer.close();
-            desk.close();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.tailrace.engine.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.engine.log.LogPoint;
 import io.tailrace.engine.source.Position;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -40,6 +41,31 @@ class ResumeCursorTest {
         assertThat(cursor.takeRow(800, 7, 900)).isFalse();
         assertThat(cursor.takeRow(960, 8, 808)).isTrue();
         assertThat(cursor.isSearching()).isFalse();
+    }
+
+    @Test
+    void aPreparedTransactionThatCommitsAgainAfterAFailoverIsNotDoubled() {
+        ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 816, 0).onTimeline(2));
+        assertThat(cursor.takeRow(800, 8, 900)).isTrue();
+
+        ResumeCursor restarted =
+                new ResumeCursor(Position.parse(cursor.position().text()).onTimeline(2));
+        assertThat(restarted.takeRow(800, 8, 900)).isFalse();
+        assertThat(restarted.takeRow(960, 7, 808)).isFalse();
+        assertThat(restarted.takeRow(960, 7, 816)).isFalse();
+        assertThat(restarted.takeRow(960, 7, 816)).isTrue();
+    }
+
+    @Test
+    void anOpenTransactionHoldsBackTheTimeAcrossAWraparound() {
+        ResumeCursor cursor = new ResumeCursor(SEED.openSince(1));
+        long wrap = 1L << 32;
+        cursor.takeOldestOpen(new LogPoint(0, wrap - 1, 0, 2_000), wrap - 5);
+        cursor.takeOldestOpen(new LogPoint(0, 10, 0, 3_000), wrap - 5);
+        assertThat(cursor.position().past().openSinceMs()).isEqualTo(1);
+
+        cursor.takeOldestOpen(new LogPoint(0, 20, 0, 4_000), wrap + 5);
+        assertThat(cursor.position().past().openSinceMs()).isEqualTo(2);
     }
 
     @Test

@@ -5,12 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.Position.Ties;
 import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.Preflight.Start;
 import io.tailrace.engine.source.SourceFacts.Owner;
-import io.tailrace.engine.source.SourceFacts.Publication;
 import io.tailrace.engine.source.SourceFacts.Slot;
-import io.tailrace.engine.source.SourceFacts.Table;
 import io.tailrace.engine.source.SourceFacts.TimelineSwitch;
+import io.tailrace.schema.Publication;
+import io.tailrace.schema.Publication.Table;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,20 +19,14 @@ import org.junit.jupiter.api.Test;
 /** Each refusal in words: what is wrong, from where to where, what to do. */
 class PreflightTest {
 
-    private static final Preflight PREFLIGHT = new Preflight(
-            "shop",
-            "db",
-            "slot",
-            "pub",
-            TableNames.DEFAULT,
-            Map.of("outbox", Set.of("id"), "internal_command", Set.of("id")));
+    private static final Preflight PREFLIGHT = new Preflight("shop", "db", "slot", "pub", TableNames.DEFAULT);
 
     private static final Slot SLOT = new Slot("logical", "pgoutput", "db", 0x100, Optional.empty(), "reserved", "");
 
-    private static final Publication PUBLICATION =
-            new Publication("1", true, false, false, false, true, List.of(table("outbox"), table("internal_command")));
+    private static final Publication PUBLICATION = publication(
+            Set.of("insert", "publish_via_partition_root"), List.of(table("outbox"), table("internal_command")));
 
-    private static final Owner OWNER = new Owner("shop", "slot", "pub", Optional.of(0x100L), false);
+    private static final Owner OWNER = new Owner("shop", "slot", "pub", Optional.of(0x100L), false, "");
 
     private static final Ties TIES = new Ties("1", "e1", "c1");
 
@@ -43,12 +36,12 @@ class PreflightTest {
     void aSourceAsMigratedHasNoProblem() {
         assertThat(PREFLIGHT.problems(facts())).isEmpty();
         assertThat(start(new Facts(), Optional.empty()))
-                .isEqualTo(new Start.Seed(Position.seed("sys", 1, "slot", 0x100).tiedTo(TIES)));
+                .isEqualTo(Optional.of(Position.seed("sys", 1, "slot", 0x100).tiedTo(TIES)));
         assertThat(start(new Facts(), Optional.of(POSITION)))
                 .as("from a release that did not note them")
-                .isEqualTo(new Start.Resume(POSITION.tiedTo(TIES)));
+                .isEqualTo(Optional.of(POSITION.tiedTo(TIES)));
         assertThat(start(new Facts(), Optional.of(POSITION.tiedTo(TIES))))
-                .isEqualTo(new Start.Resume(POSITION.tiedTo(TIES)));
+                .isEqualTo(Optional.of(POSITION.tiedTo(TIES)));
     }
 
     @Test
@@ -66,14 +59,14 @@ class PreflightTest {
     void tablesOfAnotherOwner() {
         assertThat(problems(new Facts().owner(null)))
                 .contains("\"tailrace\".\"source\" has no row", "tailrace db migrate");
-        assertThat(problems(new Facts().owner(new Owner("other", "slot", "pub", Optional.empty(), true))))
+        assertThat(problems(new Facts().owner(new Owner("other", "slot", "pub", Optional.empty(), true, ""))))
                 .contains(
                         "belong to namespace 'other' with slot slot; this engine is namespace 'shop'",
                         "publish every row twice")
                 .doesNotContain("Publication");
-        assertThat(problems(new Facts().owner(new Owner("shop", "old_slot", "pub", Optional.empty(), true))))
+        assertThat(problems(new Facts().owner(new Owner("shop", "old_slot", "pub", Optional.empty(), true, ""))))
                 .contains("with slot old_slot");
-        assertThat(problems(new Facts().owner(new Owner("shop", "slot", "old_pub", Optional.empty(), true))))
+        assertThat(problems(new Facts().owner(new Owner("shop", "slot", "old_pub", Optional.empty(), true, ""))))
                 .contains("are published by old_pub, this engine reads pub");
     }
 
@@ -85,27 +78,32 @@ class PreflightTest {
                         "CREATE PUBLICATION \"pub\" FOR TABLE \"tailrace\".\"outbox\" (",
                         "Gap: from 0/100 to 0/1000");
         assertThat(problems(new Facts()
-                        .publication(new Publication("1", false, false, false, false, true, PUBLICATION.tables()))))
+                        .publication(publication(Set.of("publish_via_partition_root"), PUBLICATION.tables()))))
                 .contains("does not publish INSERT", "ALTER PUBLICATION \"pub\" SET (publish = 'insert')");
         assertThat(problems(new Facts()
-                        .publication(new Publication("1", true, true, false, false, true, PUBLICATION.tables()))))
+                        .publication(publication(
+                                Set.of("insert", "update", "publish_via_partition_root"), PUBLICATION.tables()))))
                 .contains("publishes more than INSERT");
-        assertThat(problems(new Facts()
-                        .publication(new Publication("1", true, false, false, false, false, PUBLICATION.tables()))))
+        assertThat(problems(new Facts().publication(publication(Set.of("insert"), PUBLICATION.tables()))))
                 .contains("SET (publish_via_partition_root = true)");
         assertThat(problems(published(table("outbox"))))
                 .contains(
                         "does not publish \"tailrace\".\"internal_command\"",
-                        "are not captured even when it is back",
+                        "are not captured even after that is corrected",
                         "tailrace engine recover --from-table --dry-run",
                         "Run: ALTER PUBLICATION \"pub\" SET TABLE \"tailrace\".\"outbox\" (");
         assertThat(problems(published(
-                        table("outbox"), table("internal_command"), new Table("app", "orders", Set.of("id"), false))))
+                        table("outbox"),
+                        table("internal_command"),
+                        new Table("app", "orders", List.of(), false, "", List.of()))))
                 .contains("also publishes app.orders");
-        assertThat(problems(published(table("internal_command"), new Table("tailrace", "outbox", Set.of("id"), true))))
+        assertThat(problems(published(
+                        table("internal_command"), new Table("tailrace", "outbox", List.of(), true, "", List.of()))))
                 .contains("filters the rows of \"tailrace\".\"outbox\"");
-        assertThat(problems(published(table("internal_command"), new Table("tailrace", "outbox", Set.of("x"), false))))
-                .contains("leaves out columns of \"tailrace\".\"outbox\" that are captured: id");
+        assertThat(problems(published(
+                        table("internal_command"),
+                        new Table("tailrace", "outbox", List.of("id"), false, "", List.of()))))
+                .contains("leaves out columns of \"tailrace\".\"outbox\" that are captured: causation_id");
     }
 
     @Test
@@ -129,7 +127,7 @@ class PreflightTest {
                 .contains("Slot slot is missing.", "Gap: from 0/100 to 0/1000", "engine recover --accept-gap")
                 .doesNotContain("hold rows already");
         assertThat(refusal(
-                        new Facts().slot(null).owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true)),
+                        new Facts().slot(null).owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true, "")),
                         Optional.empty()))
                 .contains("is gone, and so is its position");
         assertThat(refusal(new Facts().slot(null).rowsExist(true), Optional.empty()))
@@ -154,16 +152,17 @@ class PreflightTest {
         Position refused = POSITION.tiedTo(TIES.refused("it was restored from a backup"));
         assertThat(refusal(new Facts(), Optional.of(refused)))
                 .contains("no recovery was run since", "it was restored from a backup");
-        assertThat(start(new Facts(), Optional.of(refused.tiedTo(TIES)))).isInstanceOf(Start.Resume.class);
+        assertThat(start(new Facts(), Optional.of(refused.tiedTo(TIES)))).isPresent();
     }
 
     @Test
     void positionsThatDoNotFitTheSource() {
         Facts facts = new Facts();
-        assertThat(refusal(facts.owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true)), Optional.empty()))
+        assertThat(refusal(
+                        facts.owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true, "")), Optional.empty()))
                 .contains("The position of slot slot is lost", "confirmed up to 0/100");
         assertThat(refusal(
-                        new Facts().owner(new Owner("shop", "slot", "pub", Optional.of(0x80L), false)),
+                        new Facts().owner(new Owner("shop", "slot", "pub", Optional.of(0x80L), false, "")),
                         Optional.empty()))
                 .contains(
                         "was moved before anything was read from it: it was made at 0/80 and is confirmed up to 0/100");
@@ -192,15 +191,14 @@ class PreflightTest {
     void aPromotedStandbyIsFollowedIfItKnowsAllThatWasRead() {
         Position later = POSITION.onTimeline(2).tiedTo(TIES);
         assertThat(start(new Facts().timeline(2, new TimelineSwitch(1, 0x200)), Optional.of(POSITION)))
-                .isEqualTo(new Start.Resume(later));
+                .isEqualTo(Optional.of(later));
         assertThat(refusal(new Facts().timeline(2, new TimelineSwitch(1, 0x1F8)), Optional.of(POSITION)))
                 .contains("left timeline 1 at 0/1F8, before the last position in Kafka (0/200)");
         Position heartbeat =
                 Position.seed("sys", 1, "slot", 0x100).atRow(0x100, 7, 0x180, 0).atHeartbeat(0x1C0, 8, 0x1C0, 0);
         assertThat(start(new Facts().timeline(2, new TimelineSwitch(1, 0x1D0)), Optional.of(heartbeat.atCommit(0x200))))
                 .as("it lacks a heartbeat, and no row")
-                .isEqualTo(
-                        new Start.Resume(heartbeat.atCommit(0x1D0).onTimeline(2).tiedTo(TIES)));
+                .isEqualTo(Optional.of(heartbeat.atCommit(0x1D0).onTimeline(2).tiedTo(TIES)));
         assertThat(refusal(
                         new Facts().timeline(2, new TimelineSwitch(1, 0x1B8)), Optional.of(heartbeat.atCommit(0x200))))
                 .as("it may lack the row")
@@ -210,11 +208,11 @@ class PreflightTest {
     }
 
     private static Table table(String name) {
-        return new Table("tailrace", name, Set.of("id", "more"), false);
+        return new Table("tailrace", name, List.of(), false, "", List.of());
     }
 
     private static Facts published(Table... tables) {
-        return new Facts().publication(new Publication("1", true, false, false, false, true, List.of(tables)));
+        return new Facts().publication(publication(Set.of("insert", "publish_via_partition_root"), List.of(tables)));
     }
 
     private static SourceFacts facts() {
@@ -229,13 +227,21 @@ class PreflightTest {
     }
 
     private static String refusal(Facts facts, Optional<Position> position) {
-        Start start = start(facts, position);
-        assertThat(start).isInstanceOf(Start.Refused.class);
-        return ((Start.Refused) start).problems().get(0).text();
+        return PREFLIGHT
+                .assess(facts.build(), position, TIES.rawEvents(), TIES.rawCommands())
+                .ofPosition()
+                .get(0)
+                .text();
     }
 
-    private static Start start(Facts facts, Optional<Position> position) {
-        return PREFLIGHT.start(facts.build(), position, TIES.rawEvents(), TIES.rawCommands());
+    private static Optional<Position> start(Facts facts, Optional<Position> position) {
+        Assessment found = PREFLIGHT.assess(facts.build(), position, TIES.rawEvents(), TIES.rawCommands());
+        assertThat(found.problems()).isEmpty();
+        return found.next();
+    }
+
+    private static Publication publication(Set<String> options, List<Table> tables) {
+        return new Publication("1", options, tables, "");
     }
 
     /** Facts of a healthy source, to be spoilt in one place. */

@@ -1,15 +1,13 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.capture.CapturedColumns;
 import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.Preflight.Start;
 import io.tailrace.engine.source.SourceFacts.Owner;
 import io.tailrace.engine.source.SourceFacts.Slot;
 import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Publication;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,8 +25,7 @@ public final class SimulatedPreflight {
     /** The first check ties the position to the publication. */
     public SimulatedPreflight(Ownership owner) {
         this.owner = owner;
-        this.preflight = new Preflight(
-                owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES, CapturedColumns.of(TABLES));
+        this.preflight = new Preflight(owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES);
         this.position = Position.seed("system", 1, owner.slot(), LSN);
     }
 
@@ -43,18 +40,16 @@ public final class SimulatedPreflight {
                 "logical",
                 60_000,
                 Optional.of(new Slot("logical", "pgoutput", "shop", LSN, Optional.empty(), "reserved", "")),
-                new PublicationReader(preflight).read(connection),
-                Optional.of(new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true)),
+                Publication.read(connection, owner.publication()),
+                Optional.of(
+                        new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true, "")),
                 Optional.empty(),
                 SourceFacts.TransactionStatus.COMMITTED);
         connection.commit();
-        List<Problem> problems = new ArrayList<>(preflight.problems(facts));
-        Start start = preflight.start(facts, Optional.of(position), "events", "commands");
-        if (start instanceof Start.Refused refused) {
-            problems.addAll(refused.problems());
-        } else if (start instanceof Start.Resume resume && problems.isEmpty()) {
-            position = resume.from();
+        Assessment found = preflight.assess(facts, Optional.of(position), "events", "commands");
+        if (found.problems().isEmpty()) {
+            position = found.next().orElseThrow();
         }
-        return problems;
+        return found.problems();
     }
 }

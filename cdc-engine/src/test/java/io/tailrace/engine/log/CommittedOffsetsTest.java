@@ -1,4 +1,4 @@
-package io.tailrace.engine.publish;
+package io.tailrace.engine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.tailrace.engine.publish;
+package io.tailrace.engine.log;
 
 import io.tailrace.engine.source.Position;
 import java.nio.ByteBuffer;
@@ -6,11 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.storage.OffsetBackingStore;
 import org.apache.kafka.connect.util.Callback;
@@ -25,53 +24,15 @@ import org.jspecify.annotations.Nullable;
  * lsn_commit} is the end of the last commit, B, and the slot is confirmed at it. {@code lsn} is B - 1: behind the beginning of that
  * commit's record, and before that of every later one.
  *
- * <p>Debezium makes the store by class name; it finds its desk by a number among the options. Thread-safe.
+ * <p>Debezium makes the store by class name; it finds its run by a number among the options. Thread-safe.
  */
 public final class CommittedOffsets implements OffsetBackingStore {
 
-    private static final String DESK = "offset.storage.tailrace.desk";
-
-    private static final Map<String, Desk> DESKS = new ConcurrentHashMap<>();
-
-    private static final AtomicLong NUMBERS = new AtomicLong();
-
-    private @Nullable Desk desk;
-
-    /** Where the publisher lays down positions for the store of one run. */
-    public static final class Desk implements AutoCloseable {
-
-        private final String number = Long.toString(NUMBERS.incrementAndGet());
-        private volatile Position position;
-
-        /** A desk with the position that the run starts from. */
-        public Desk(Position committed) {
-            this.position = committed;
-            DESKS.put(number, this);
-        }
-
-        /** What Kafka has committed; call it after the commit and before Debezium is told of the batch. */
-        public void publish(Position committed) {
-            position = committed;
-        }
-
-        /** The options that lead Debezium to this desk. */
-        public Map<String, String> options() {
-            return Map.of(DESK, number);
-        }
-
-        @Override
-        public void close() {
-            DESKS.remove(number);
-        }
-    }
+    private @Nullable LogRun run;
 
     @Override
     public void configure(WorkerConfig config) {
-        Object number = config.originals().get(DESK);
-        desk = number == null ? null : DESKS.get(number.toString());
-        if (desk == null) {
-            throw new IllegalStateException("no run has laid down its position under " + DESK + "=" + number);
-        }
+        run = LogRun.numbered(config.originals().get(LogRun.NUMBER));
     }
 
     @Override
@@ -82,13 +43,11 @@ public final class CommittedOffsets implements OffsetBackingStore {
 
     @Override
     public Future<Map<ByteBuffer, ByteBuffer>> get(Collection<ByteBuffer> keys) {
-        Desk mine = desk;
-        if (mine == null) {
-            throw new IllegalStateException("the offset store was not configured");
-        }
+        Position committed = Objects.requireNonNull(run, "the offset store was not configured")
+                .committed();
         Map<ByteBuffer, ByteBuffer> answer = new HashMap<>();
         for (ByteBuffer key : keys) {
-            answer.put(key, ByteBuffer.wrap(offset(mine.position).getBytes(StandardCharsets.UTF_8)));
+            answer.put(key, ByteBuffer.wrap(offset(committed).getBytes(StandardCharsets.UTF_8)));
         }
         return CompletableFuture.completedFuture(answer);
     }

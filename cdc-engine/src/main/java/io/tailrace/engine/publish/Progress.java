@@ -1,0 +1,92 @@
+package io.tailrace.engine.publish;
+
+import io.tailrace.engine.source.SlotFigures;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What has come through the log, and when. Health, stall detection and batching decide by it; the metrics only show it. Thread-safe. */
+public final class Progress {
+
+    private final Clock clock;
+    private final Supplier<Optional<SlotFigures>> slot;
+    private Optional<Long> positionLsn = Optional.empty();
+    private long progressNanos = System.nanoTime();
+    private boolean arrived;
+
+    /** Since when this engine expects heartbeats; empty on a standby. */
+    private Optional<Long> activeSinceNanos = Optional.empty();
+
+    /** When the newest heartbeat was written; 0 if none has arrived. */
+    private long heartbeatMicros;
+
+    /** @param slot the last figures from the server */
+    public Progress(Clock clock, Supplier<Optional<SlotFigures>> slot) {
+        this.clock = clock;
+        this.slot = slot;
+    }
+
+    /** Sets whether this engine is the one that should stream. One that is not forgets what it has read. */
+    public synchronized void active(boolean active) {
+        if (!active) {
+            activeSinceNanos = Optional.empty();
+            positionLsn = Optional.empty();
+            heartbeatMicros = 0;
+        } else if (activeSinceNanos.isEmpty()) {
+            activeSinceNanos = Optional.of(System.nanoTime());
+        }
+    }
+
+    public synchronized void runBegins() {
+        progressNanos = System.nanoTime();
+        arrived = false;
+    }
+
+    /** @param heartbeat when the last heartbeat of the batch was written; 0 if it had none */
+    public synchronized void committed(BatchPublisher.Batch batch, long commitLsn, long heartbeat) {
+        boolean hasNews = batch.rows() > 0 || heartbeat != 0;
+        if (hasNews || batch.skipped() > 0 || !positionLsn.equals(Optional.of(commitLsn))) {
+            progressNanos = System.nanoTime();
+        }
+        if (heartbeat != 0) {
+            heartbeatMicros = heartbeat;
+        }
+        arrived |= hasNews;
+        positionLsn = Optional.of(commitLsn);
+    }
+
+    /** Whether a row or a heartbeat has come through the current run. */
+    public synchronized boolean hasArrived() {
+        return arrived;
+    }
+
+    /** The last commit that is in Kafka. */
+    public synchronized Optional<Long> positionLsn() {
+        return positionLsn;
+    }
+
+    /** Since anything came through, or since the run began. */
+    public synchronized Duration age() {
+        return Duration.ofNanos(System.nanoTime() - progressNanos);
+    }
+
+    /** Since the newest heartbeat that came through was written; empty on a standby. */
+    public synchronized Optional<Duration> heartbeatAge() {
+        return activeSinceNanos.map(since -> heartbeatMicros == 0
+                ? Duration.ofNanos(System.nanoTime() - since)
+                : Duration.of(Math.max(0, databaseNowMicros() - heartbeatMicros), ChronoUnit.MICROS));
+    }
+
+    public Optional<SlotFigures> slot() {
+        return slot.get();
+    }
+
+    /** The database's time, as far as the difference of the two clocks is known. */
+    public long databaseNowMicros() {
+        Duration ahead = slot().map(SlotFigures::clockAhead).orElse(Duration.ZERO);
+        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(ahead));
+    }
+}

@@ -1,0 +1,138 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.schema.CapturedColumns;
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads what a {@link Comparison} found missing, with values in the form that the log gives them. Each method returns its number of rows. */
+public final class LackingRows {
+
+    /** Each row may hold a payload of a megabyte. */
+    private static final int FETCH_ROWS = 64;
+
+    private static final String EVENTS = """
+            SELECT %s FROM %s t JOIN tailrace_lacking_event l ON l.id = t.id AND l.part = t.tableoid AND l.location = t.ctid
+             WHERE l.reached ORDER BY l.inserted, t.occurred_at, t.id, l.n""";
+
+    private static final String COMMANDS = """
+            SELECT %s FROM %s t JOIN tailrace_lacking_command l USING (id) WHERE l.status = 'PENDING' AND NOT l.met
+            WINDOW tx AS (PARTITION BY t.xmin::text, t.ordering_key)
+            ORDER BY CASE WHEN t.run_at < min(t.created_at) OVER tx - interval '1 s' THEN min(t.created_at) OVER tx
+                ELSE greatest(t.run_at, t.created_at) END, t.run_at, written, t.id""";
+
+    /** A requeue shows in the row: it resets the attempts and leaves the last error. */
+    private static final String CONTROLS = """
+            WITH told AS (SELECT DISTINCT ON (id) id, not_before FROM tailrace_record WHERE kind <> 'EVENT' ORDER BY id, ord DESC),
+            pending AS (
+                SELECT c.*, c.xmin::text::bigint AS row_xid, CASE coalesce(c.not_before, c.run_at)
+                           WHEN 'infinity' THEN 9223372036854775807 WHEN '-infinity' THEN 0
+                           ELSE greatest(ceil(extract(epoch FROM coalesce(c.not_before, c.run_at)) * 1000), 0)::bigint END AS due
+                  FROM %s c WHERE c.status = 'PENDING')
+            SELECT json_build_object('schema', ?::text, 'act',
+                       CASE WHEN c.place IS NOT NULL AND c.attempts = 0 AND c.last_error IS NOT NULL AND c.announced_at IS NULL
+                            THEN 'requeue' ELSE 'reschedule' END,
+                       'id', c.id, 'name', c.command_name, 'key', c.ordering_key, 'turn', c.turn, 'place', c.place, 'runAt', c.due)::text AS content,
+                   c.row_xid, extract(epoch FROM clock_timestamp()) AS written
+              FROM pending c LEFT JOIN told USING (id)
+             WHERE c.place IS NOT NULL OR told.not_before <> c.due
+             ORDER BY c.place, greatest(c.run_at, c.created_at), c.id""";
+
+    private final Connection connection;
+    private final TableNames tables;
+
+    /** Takes one row at a time. */
+    public interface Sink {
+        /**
+         * @param xid the transaction that wrote the row's current version
+         * @param micros {@code occurred_at} or {@code created_at}, because no column has the commit time
+         * @param values of the captured columns, in their order
+         */
+        void take(long xid, long micros, @Nullable Object[] values);
+    }
+
+    LackingRows(Connection connection, TableNames tables) {
+        this.connection = connection;
+        this.tables = tables;
+    }
+
+    /** In the order of their insert. */
+    public long events(Sink sink) throws SQLException {
+        String columns = selectList(CapturedColumns.OUTBOX, "occurred_at");
+        return read(EVENTS.formatted(columns, tables.qualified(tables.outbox())), CapturedColumns.OUTBOX, sink);
+    }
+
+    /** In the order in which they fall due. */
+    public long commands(Sink sink) throws SQLException {
+        String columns = selectList(CapturedColumns.COMMAND, "created_at");
+        return read(
+                COMMANDS.formatted(columns, tables.qualified(tables.internalCommand())), CapturedColumns.COMMAND, sink);
+    }
+
+    /**
+     * The control messages that the topic may have missed, each as one text. A pending command gets one if an executor has met it, or if its
+     * last record has another due time. A router that knows the turn ignores the message.
+     */
+    public long controls(Sink sink) throws SQLException {
+        return read(
+                CONTROLS.formatted(tables.qualified(tables.internalCommand())),
+                List.of("content"),
+                sink,
+                tables.schema());
+    }
+
+    private long read(String query, List<String> columns, Sink sink, String... parameters) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(query)) {
+            for (int i = 0; i < parameters.length; i++) {
+                statement.setString(i + 1, parameters[i]);
+            }
+            statement.setFetchSize(FETCH_ROWS);
+            ResultSet row = statement.executeQuery();
+            long count = 0;
+            while (row.next()) {
+                @Nullable Object[] values = new Object[columns.size()];
+                for (int i = 0; i < values.length; i++) {
+                    values[i] = columns.get(i).equals("run_at") ? runAt(row.getString(i + 1)) : row.getObject(i + 1);
+                }
+                long micros = row.getBigDecimal("written").movePointRight(6).longValue();
+                sink.take(row.getLong("row_xid"), micros, values);
+                count++;
+            }
+            return count;
+        }
+    }
+
+    private static String selectList(List<String> columns, String time) {
+        return columns.stream().map(LackingRows::selected).collect(Collectors.joining(", "))
+                + ", t.xmin::text::bigint AS row_xid"
+                + ", CASE WHEN isfinite(t.%1$s) THEN extract(epoch FROM t.%1$s) ELSE 0 END AS written".formatted(time);
+    }
+
+    private static String selected(String column) {
+        return switch (column) {
+            case "payload_binary" -> "t.payload_binary";
+            case "run_at" ->
+                "CASE WHEN isfinite(t.run_at) THEN extract(epoch FROM t.run_at)::text ELSE t.run_at::text END";
+            default -> "t." + column + "::text";
+        };
+    }
+
+    private static @Nullable String runAt(@Nullable String text) {
+        return text == null || text.endsWith("infinity")
+                ? text
+                : instant(new BigDecimal(text)).toString();
+    }
+
+    static Instant instant(BigDecimal seconds) {
+        return Instant.ofEpochSecond(
+                seconds.longValue(),
+                seconds.remainder(BigDecimal.ONE).movePointRight(9).longValue());
+    }
+}
