@@ -189,30 +189,19 @@ public final class CdcEngine implements Part {
         long deadline = System.nanoTime()
                 + config.engine().stopTimeout().plus(STOP_MARGIN).toNanos();
         do {
-            breakOff();
+            // Ends what an outage can hold up; again and again, because a call may swallow an interrupt.
+            synchronized (interruption) {
+                if (interruptible) {
+                    connections.abort();
+                    supervisor.interrupt();
+                }
+            }
             supervisor.join(STOP_LOOK.toMillis());
         } while (supervisor.isAlive() && System.nanoTime() - deadline < 0);
-        if (supervisor.isAlive()) {
-            giveUp();
-        }
-    }
-
-    /** Ends what an outage can hold up; again and again, because a call may swallow an interrupt. */
-    private void breakOff() {
-        synchronized (interruption) {
-            if (interruptible) {
-                connections.abort();
-                supervisor.interrupt();
-            }
-        }
-    }
-
-    private void giveUp() {
         EngineRun run = current;
-        if (run != null && run.mayHoldSlot()) {
+        if (supervisor.isAlive() && run != null && run.mayHoldSlot()) {
             haltNow("the engine");
-        } else {
-            // Nothing holds the slot, so nobody has to wait for this process.
+        } else if (supervisor.isAlive()) {
             LOG.warn("The engine has not stopped in time and is left behind; it holds nothing: slot={}", config.slot());
         }
     }
@@ -316,8 +305,7 @@ public final class CdcEngine implements Part {
     }
 
     private String awaitEnd(EngineRun run, Lease lease) {
-        CompletableFuture<String> end = new CompletableFuture<>();
-        var unusedRun = run.ended().thenAccept(end::complete);
+        CompletableFuture<String> end = run.ended();
         var unusedLease = lease.lost().thenAccept(cause -> end.complete("the lease is lost: " + cause));
 
         Silence silence = new Silence(config.slot(), state.silence(), this::heartbeat, state);

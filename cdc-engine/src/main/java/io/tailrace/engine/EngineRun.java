@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -150,8 +149,8 @@ final class EngineRun {
         LOG.info("Rows flow: slot={} {}", config.slot(), steps.text());
     }
 
-    /** Completes when the run has ended by itself, with what ended it. */
-    CompletionStage<String> ended() {
+    /** Completes with the reason for ending the run. The caller may complete it too. */
+    CompletableFuture<String> ended() {
         return ended;
     }
 

@@ -8,7 +8,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.publish.EngineTopics;
-import io.tailrace.engine.publish.PositionTopic;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.recover.Order;
 import io.tailrace.engine.recover.Order.Way;
@@ -210,12 +209,10 @@ class GapTest {
     }
 
     static void rewritePosition(TailraceConfig config, UnaryOperator<Position> change) {
-        PositionTopic positions =
-                new PositionTopic(config.kafka(), config.topicNames().positions(), config.slot());
-        try (RawProducer producer = new RawProducer(
-                config.kafka(), config.namespace().engineTransactionalId(config.slot()), 1 << 20, 1, positions)) {
+        EngineTopics topics = new EngineTopics(config);
+        try (RawProducer producer = topics.producer()) {
             producer.begin();
-            producer.commit(change.apply(positions.last().orElseThrow()));
+            producer.commit(change.apply(topics.lastPosition(topics.ids()).orElseThrow()));
         }
     }
 

@@ -9,7 +9,6 @@ import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Clock;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The engine's metrics and the table in the reference, name by name. */
@@ -25,7 +24,6 @@ class MetricNamesTest {
                 "slot",
                 new Progress(Clock.systemUTC(), Optional::empty),
                 () -> new Health(Health.State.NEW, ""));
-        
 
         MetricsReference.assertListed("Engine", registry);
         ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));

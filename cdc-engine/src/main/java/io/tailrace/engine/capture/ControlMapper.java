@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -12,7 +13,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorTrail;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +21,7 @@ import java.util.Set;
  * An act on a command, or on a subscription's row of an event, as the SQL functions write it into the log, to a raw record. Any login role
  * may write such a message. One that the functions cannot have written is dropped: its values would reach SQL statements of the executors.
  */
-final class ControlMapper {
+record ControlMapper(CaptureSettings settings, Surprises surprises) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -35,17 +35,9 @@ final class ControlMapper {
     /** A name longer than any that can be routed is only shown. */
     private static final int SHOWN_NAME_BYTES = 1024;
 
-    private final CaptureSettings settings;
-    private final Surprises surprises;
-
-    ControlMapper(CaptureSettings settings, Surprises surprises) {
-        this.settings = settings;
-        this.surprises = surprises;
-    }
-
     /** The record; empty when the message is none of the functions', or speaks of tables in another schema. */
     Optional<RawRecord> map(byte[] content, Bytes ceTime, Bytes xid) {
-        Map<String, JsonNode> json;
+        JsonNode json;
         try {
             json = read(content);
         } catch (IOException notJson) {
@@ -67,8 +59,8 @@ final class ControlMapper {
     }
 
     /** The plain values of the outermost object. The rest is skipped and never held: a tree of it could take many times its size. */
-    private static Map<String, JsonNode> read(byte[] content) throws IOException {
-        Map<String, JsonNode> values = new HashMap<>();
+    private static JsonNode read(byte[] content) throws IOException {
+        ObjectNode values = JSON.createObjectNode();
         try (JsonParser parser = JSON.createParser(content)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 return values;
@@ -77,7 +69,7 @@ final class ControlMapper {
                 String name = parser.currentName();
                 boolean isPlain = parser.nextToken().isScalarValue();
                 if (isPlain && FIELDS.contains(name)) {
-                    values.put(name, parser.readValueAsTree());
+                    values.set(name, parser.readValueAsTree());
                 } else {
                     parser.skipChildren();
                 }
@@ -87,7 +79,7 @@ final class ControlMapper {
     }
 
     /** Why the functions cannot have written it; empty when they can. */
-    private static String problem(Map<String, JsonNode> json) {
+    private static String problem(JsonNode json) {
         if (text(json, "act").isEmpty()
                 || !MessageMapper.isUuid(text(json, "id").orElse("").getBytes(StandardCharsets.UTF_8))) {
             return "it needs act and id, a UUID";
@@ -104,7 +96,7 @@ final class ControlMapper {
         return "";
     }
 
-    private RawRecord record(Map<String, JsonNode> json, Bytes ceTime, Bytes xid) {
+    private RawRecord record(JsonNode json, Bytes ceTime, Bytes xid) {
         String id = text(json, "id").orElseThrow();
         Optional<String> key = text(json, "key");
         Headers.Builder out = Headers.builder()
@@ -128,15 +120,12 @@ final class ControlMapper {
         return new RawRecord(settings.rawCommands(), Bytes.utf8(key.orElse(id)), null, out.build());
     }
 
-    private static Optional<String> text(Map<String, JsonNode> json, String name) {
-        JsonNode value = json.get(name);
-        return value != null && value.isTextual() ? Optional.of(value.textValue()) : Optional.empty();
+    private static Optional<String> text(JsonNode json, String name) {
+        return Optional.ofNullable(json.path(name).textValue());
     }
 
-    private static Optional<Long> number(Map<String, JsonNode> json, String name) {
-        JsonNode value = json.get(name);
-        return value != null && value.canConvertToLong() && value.isIntegralNumber()
-                ? Optional.of(value.longValue())
-                : Optional.empty();
+    private static Optional<Long> number(JsonNode json, String name) {
+        JsonNode value = json.path(name);
+        return value.canConvertToLong() && value.isIntegralNumber() ? Optional.of(value.longValue()) : Optional.empty();
     }
 }

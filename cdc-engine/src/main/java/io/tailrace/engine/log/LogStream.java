@@ -31,6 +31,16 @@ public final class LogStream {
 
     private static final Duration STOP_PAUSE = Duration.ofMillis(50);
 
+    /** Takes what is read from the log. Called by one thread. */
+    public interface ChangeSink {
+        /**
+         * Takes the next changes. One empty batch comes when the log has nothing more.
+         *
+         * @return whether all changes so far are safe, so that they may be confirmed to the slot
+         */
+        boolean take(List<Change> changes) throws InterruptedException;
+    }
+
     private final ChangeSink sink;
     private final DebeziumEngine<RecordChangeEvent<SourceRecord>> debezium;
     private final Thread thread;
@@ -93,7 +103,7 @@ public final class LogStream {
             DebeziumEngine.RecordCommitter<RecordChangeEvent<SourceRecord>> committer)
             throws InterruptedException {
         for (RecordChangeEvent<SourceRecord> batch : batches) {
-            if (isSafe(((LogBatch) batch.record()).changes())) {
+            if (isSafe(((LogTask.LogBatch) batch.record()).changes)) {
                 // The store shows its own position, whatever offset is handed to it.
                 committer.markProcessed(batch);
                 committer.markBatchFinished();

@@ -33,6 +33,18 @@ public final class LogTask extends PostgresConnectorTask {
     /** How often Debezium's own queue is emptied, into which it puts nothing but its heartbeats. */
     private static final long LEFTOVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Carries the changes of one poll through Debezium's engine. */
+    static final class LogBatch extends SourceRecord {
+
+        final transient List<Change> changes;
+
+        LogBatch(Map<String, ?> partition, List<Change> changes) {
+            // Debezium's engine wants an offset; the store shows its own, whatever it is given.
+            super(partition, Map.of("batch", true), "batch", null, null, null);
+            this.changes = changes;
+        }
+    }
+
     private volatile @Nullable ChangeQueue queue;
     private Map<String, ?> partition = Map.of();
     private boolean silent = true;

@@ -21,17 +21,8 @@ import java.util.concurrent.ExecutorService;
  * <p>Debezium's own search for the place to resume is never run. It streams twice, remembers the LSN of every change until the first
  * commit, and cannot begin the second stream while the server is busy with a large transaction of the first.
  */
-final class TappedConnection implements ReplicationConnection {
-
-    private final ReplicationConnection debezium;
-    private final ChangeQueue queue;
-    private final Position from;
-
-    TappedConnection(ReplicationConnection debezium, ChangeQueue queue, Position from) {
-        this.debezium = debezium;
-        this.queue = queue;
-        this.from = from;
-    }
+record TappedConnection(ReplicationConnection debezium, ChangeQueue queue, Position from)
+        implements ReplicationConnection {
 
     @Override
     public ReplicationStream startStreaming(WalPositionLocator walPosition) {

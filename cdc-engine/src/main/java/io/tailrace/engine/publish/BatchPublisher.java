@@ -7,8 +7,8 @@ import io.tailrace.engine.capture.ChangeMapper;
 import io.tailrace.engine.capture.RawRecord;
 import io.tailrace.engine.capture.SizeLimit;
 import io.tailrace.engine.log.Change;
-import io.tailrace.engine.log.ChangeSink;
 import io.tailrace.engine.log.LogPoint;
+import io.tailrace.engine.log.LogStream;
 import io.tailrace.engine.publish.BatchWatcher.Step;
 import io.tailrace.engine.source.Position;
 import java.time.Duration;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The log is read by one thread; {@link #stop} may come from another.
  */
-public final class BatchPublisher implements ChangeSink {
+public final class BatchPublisher implements LogStream.ChangeSink {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchPublisher.class);
 

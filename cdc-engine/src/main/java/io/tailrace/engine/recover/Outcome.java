@@ -119,7 +119,7 @@ record Outcome(
                     "a raw topic was deleted and made again, or nobody can tell: the epoch is %d from now on, it was %d"
                             .formatted(epoch(), epochBefore));
         }
-        return notes;
+        return List.copyOf(notes);
     }
 
     /** What was deleted from a table before it was read cannot be published, and cannot be counted. */

@@ -38,9 +38,4 @@ public record Report(
 
     /** Both sides. */
     public record Compared(long rawEvents, long rawCommands, Comparison.Events events, Comparison.Commands commands) {}
-
-    public Report {
-        refusals = List.copyOf(refusals);
-        notes = List.copyOf(notes);
-    }
 }

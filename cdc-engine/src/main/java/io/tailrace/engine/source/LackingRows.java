@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what a {@link Comparison} found missing, with values in the form that the log gives them. Each method returns its number of rows. */
-public final class LackingRows {
+public record LackingRows(Connection connection, TableNames tables) {
 
     /** Each row may hold a payload of a megabyte. */
     private static final int FETCH_ROWS = 64;
@@ -45,9 +45,6 @@ public final class LackingRows {
              WHERE c.place IS NOT NULL OR told.not_before <> c.due
              ORDER BY c.place, greatest(c.run_at, c.created_at), c.id""";
 
-    private final Connection connection;
-    private final TableNames tables;
-
     /** Takes one row at a time. */
     public interface Sink {
         /**
@@ -56,11 +53,6 @@ public final class LackingRows {
          * @param values of the captured columns, in their order
          */
         void take(long xid, long micros, @Nullable Object[] values);
-    }
-
-    LackingRows(Connection connection, TableNames tables) {
-        this.connection = connection;
-        this.tables = tables;
     }
 
     /** In the order of their insert. */

@@ -164,8 +164,8 @@ public final class Source {
     }
 
     /**
-     * The statement that writes a heartbeat into the log, transactional so that its commit moves the slot. The commit waits for no
-     * standby: one that is away would hold up the reader of the log, and each heartbeat would leave a backend behind that waits.
+     * The statement that writes a heartbeat: the slot's name and the oldest open transaction. It is transactional, so its commit moves the
+     * slot. The commit waits for no standby: one that is away would hold up the reader of the log and leave waiting backends behind.
      */
     public String heartbeatQuery() {
         return ("SELECT pg_logical_emit_message(true, '%s', '%s ' || pg_snapshot_xmin(pg_current_snapshot())::text),"

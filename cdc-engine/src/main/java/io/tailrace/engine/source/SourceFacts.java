@@ -79,10 +79,6 @@ public record SourceFacts(
             boolean started,
             String refusal) {}
 
-    public SourceFacts {
-        history = List.copyOf(history);
-    }
-
     /** The same with the slot as it was seen at another moment. */
     public SourceFacts withSlot(Optional<Slot> seen) {
         return new SourceFacts(
