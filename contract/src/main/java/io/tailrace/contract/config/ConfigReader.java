@@ -5,12 +5,14 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * From the tree of a configuration file to the configuration, or to everything that is wrong with it. Strict: what is not known is an
@@ -36,8 +38,7 @@ public final class ConfigReader {
     }
 
     private static Value<TailraceConfig> config(Section top) {
-        Value<String> name = top.value(Keys.NAMESPACE);
-        Value<Namespace> namespace = top.make(Keys.NAMESPACE, () -> new Namespace(name.get()));
+        Value<Namespace> namespace = top.make(Keys.NAMESPACE, () -> new Namespace(top.get(Keys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceReader.read(top);
         Value<KafkaConfig> kafka = kafka(top.section("kafka"));
         Value<TopicsConfig> topics = topics(top.section("topics"));
@@ -46,7 +47,8 @@ public final class ConfigReader {
         Map<String, Section> subscribed = top.section("subscriptions").sections();
         Value<RouterConfig> router = router(top.section("router"), namespace, List.copyOf(subscribed.keySet()));
         Value<ExecutorConfig> executor = executor(top.section("executor"));
-        Value<List<SubscriptionConfig>> subscriptions = SubscriptionReader.read(subscribed, top);
+        List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
+        subscribed.forEach((called, section) -> subscriptions.add(subscription(called, section)));
         Value<RedactConfig> redact = redact(top.section("redact"));
         Value<RetentionConfig> retention = retention(top.section("retention"));
         Value<HttpConfig> http = http(top.section("http"));
@@ -59,136 +61,137 @@ public final class ConfigReader {
                 engine.get(),
                 router.get(),
                 executor.get(),
-                subscriptions.get(),
+                subscriptions.stream().map(Value::get).toList(),
                 redact.get(),
                 retention.get(),
                 http.get()));
     }
 
     private static Value<KafkaConfig> kafka(Section section) {
-        Value<String> pasted = section.commaSeparated(Keys.BOOTSTRAP_SERVERS);
         Section below = section.section("properties");
         Map<String, String> properties = below.texts();
-        Value<String> servers = section.make(Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(pasted.get(), properties));
+        Value<String> servers = section.make(
+                Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(section.get(Keys.BOOTSTRAP_SERVERS), properties));
         return section.make(() -> new KafkaConfig(servers.get(), properties, below.textsFromFiles()));
     }
 
     private static Value<TopicsConfig> topics(Section section) {
-        Value<Integer> partitions = section.value(Keys.PARTITIONS);
-        Value<Integer> replication = section.value(Keys.REPLICATION);
-        Value<Integer> minInsyncReplicas = section.value(Keys.MIN_INSYNC_REPLICAS);
-        Value<Boolean> autoCreate = section.value(Keys.AUTO_CREATE);
-        Value<Long> maxMessageBytes = section.value(Keys.MAX_MESSAGE_BYTES);
-        var rawRetention = section.value(Keys.RAW_RETENTION);
         return section.make(() -> new TopicsConfig(
-                partitions.get(),
-                replication.get(),
-                minInsyncReplicas.get(),
-                autoCreate.get(),
-                Math.toIntExact(maxMessageBytes.get()),
-                rawRetention.get()));
+                section.get(Keys.PARTITIONS),
+                section.get(Keys.REPLICATION),
+                section.get(Keys.MIN_INSYNC_REPLICAS),
+                section.get(Keys.AUTO_CREATE),
+                Math.toIntExact(section.get(Keys.MAX_MESSAGE_BYTES)),
+                section.get(Keys.RAW_RETENTION)));
     }
 
     private static Value<OutboxConfig> outbox(Section section) {
-        var mode = section.value(Keys.OUTBOX_MODE);
-        return section.make(() -> new OutboxConfig(mode.get()));
+        return section.make(() -> new OutboxConfig(section.get(Keys.OUTBOX_MODE)));
     }
 
     private static Value<EngineConfig> engine(Section section) {
-        var pollInterval = section.value(Keys.POLL_INTERVAL);
-        var maxBatchSize = section.value(Keys.MAX_BATCH_SIZE);
-        var maxQueueSize = section.value(Keys.MAX_QUEUE_SIZE);
-        var maxQueueBytes = section.value(Keys.MAX_QUEUE_BYTES);
-        var heartbeatInterval = section.value(Keys.HEARTBEAT_INTERVAL);
-        var stopTimeout = section.value(Keys.ENGINE_STOP_TIMEOUT);
         return section.make(() -> new EngineConfig(
-                pollInterval.get(),
-                maxBatchSize.get(),
-                maxQueueSize.get(),
-                maxQueueBytes.get(),
-                heartbeatInterval.get(),
-                stopTimeout.get()));
+                section.get(Keys.POLL_INTERVAL),
+                section.get(Keys.MAX_BATCH_SIZE),
+                section.get(Keys.MAX_QUEUE_SIZE),
+                section.get(Keys.MAX_QUEUE_BYTES),
+                section.get(Keys.HEARTBEAT_INTERVAL),
+                section.get(Keys.ENGINE_STOP_TIMEOUT)));
     }
 
     private static Value<RouterConfig> router(Section section, Value<Namespace> namespace, List<String> subscriptions) {
         Value<RetryPolicy> retry = retry(section.section("retry"), Keys.ROUTER_RETRY);
         Value<RoutesConfig> routes = RoutesReader.read(section.section("routes"), namespace, retry, subscriptions);
-        var guarantee = section.value(Keys.GUARANTEE);
-        var commitInterval = section.value(Keys.COMMIT_INTERVAL);
-        var threads = section.value(Keys.THREADS);
-        var stateDirectory = section.value(Keys.STATE_DIRECTORY);
-        var instanceId = section.value(Keys.INSTANCE_ID);
-        var streamsErrorHeaders = section.value(Keys.STREAMS_ERROR_HEADERS);
         return section.make(() -> new RouterConfig(
                 routes.get(),
                 retry.get(),
-                guarantee.get(),
-                commitInterval.get(),
-                threads.get(),
-                Path.of(stateDirectory.get()),
-                instanceId.get(),
-                streamsErrorHeaders.get()));
+                section.get(Keys.GUARANTEE),
+                section.get(Keys.COMMIT_INTERVAL),
+                section.get(Keys.THREADS),
+                Path.of(section.get(Keys.STATE_DIRECTORY)),
+                section.get(Keys.INSTANCE_ID),
+                section.get(Keys.STREAMS_ERROR_HEADERS)));
     }
 
-    static Value<RetryPolicy> retry(Section section, RetryKeys keys) {
-        var base = section.value(keys.base);
-        var cap = section.value(keys.cap);
-        var maxAttempts = section.value(keys.maxAttempts);
-        return section.make(() -> new RetryPolicy(base.get(), cap.get(), maxAttempts.get()));
+    private static Value<RetryPolicy> retry(Section section, Keys.Retry keys) {
+        return retry(section, keys, Value.of(keys.byDefault()));
+    }
+
+    /** A policy whose absent keys are those of a common one. */
+    static Value<RetryPolicy> retry(Section section, Keys.Retry keys, Value<RetryPolicy> common) {
+        RetryPolicy inherited = common.orElse(keys.byDefault());
+        return section.make(() -> new RetryPolicy(
+                section.get(keys.base(), inherited.base()),
+                section.get(keys.cap(), inherited.cap()),
+                section.get(keys.maxAttempts(), inherited.maxAttempts())));
     }
 
     private static Value<ExecutorConfig> executor(Section section) {
-        var workers = section.value(Keys.WORKERS);
         Value<RetryPolicy> retry = retry(section.section("retry"), Keys.EXECUTOR_RETRY);
-        Value<OnDeadLetter> onDeadLetter = section.value(Keys.EXECUTOR_ON_DEAD_LETTER);
         Map<String, Value<RetryPolicy>> byName = new HashMap<>();
         Map<String, Value<OnDeadLetter>> onDeadLetterByName = new HashMap<>();
         section.section("retry-by-name").sections().forEach((name, below) -> {
-            RetryPolicy common = retry.orNull() == null ? RetryPolicy.COMMANDS : retry.get();
-            byName.put(name, retry(below, Keys.RETRY_BY_NAME.ofName(common)));
+            byName.put(name, retry(below, Keys.RETRY_BY_NAME, retry));
             if (below.has("on-dead-letter")) {
                 onDeadLetterByName.put(name, below.value(Keys.ON_DEAD_LETTER_BY_NAME));
             }
         });
-        var handlerTimeout = section.value(Keys.HANDLER_TIMEOUT);
-        var onMissingHandler = section.value(Keys.ON_MISSING_HANDLER);
-        var stopTimeout = section.value(Keys.EXECUTOR_STOP_TIMEOUT);
         Map<String, String> switchedOff = section.section("switched-off").texts();
-        var externalLease = section.value(WebhookKeys.EXTERNAL_LEASE);
         Map<String, Value<WebhookConfig>> webhooks = new HashMap<>();
-        section.section("webhooks").sections().forEach((name, below) -> webhooks.put(name, WebhookReader.read(below)));
+        section.section("webhooks").sections().forEach((name, below) -> webhooks.put(name, webhook(below)));
         return section.make(() -> new ExecutorConfig(
-                workers.get(),
+                section.get(Keys.WORKERS),
                 retry.get(),
                 valuesOf(byName),
-                handlerTimeout.get(),
-                onMissingHandler.get(),
-                stopTimeout.get(),
+                section.get(Keys.HANDLER_TIMEOUT),
+                section.get(Keys.ON_MISSING_HANDLER),
+                section.get(Keys.EXECUTOR_STOP_TIMEOUT),
                 switchedOff,
-                externalLease.get(),
+                section.get(Keys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
-                new DeadLetterPolicy(onDeadLetter.get(), valuesOf(onDeadLetterByName))));
+                new DeadLetterPolicy(section.get(Keys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName))));
+    }
+
+    private static Value<WebhookConfig> webhook(Section section) {
+        Map<String, Secret> headers = section.section("headers").texts().entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, header -> Secret.of(header.getValue())));
+        return section.make(() -> new WebhookConfig(
+                Secret.of(section.get(Keys.WEBHOOK_URL)),
+                section.get(Keys.WEBHOOK_TIMEOUT),
+                section.get(Keys.WEBHOOK_CONNECT_TIMEOUT),
+                section.get(Keys.WEBHOOK_RETRY_AFTER),
+                section.get(Keys.WEBHOOK_ALLOW_PRIVATE),
+                headers));
+    }
+
+    private static Value<SubscriptionConfig> subscription(String name, Section section) {
+        Value<List<String>> events = section.texts(Keys.SUBSCRIPTION_EVENTS);
+        Value<RetryPolicy> retry = retry(section.section("retry"), Keys.SUBSCRIPTION_RETRY);
+        Map<String, String> switchedOff = section.section("switched-off").texts();
+        return section.make(() -> new SubscriptionConfig(
+                name,
+                events.get(),
+                section.get(Keys.SUBSCRIPTION_FROM),
+                section.get(Keys.SUBSCRIPTION_WORKERS),
+                retry.get(),
+                section.get(Keys.SUBSCRIPTION_ON_DEAD_LETTER),
+                new MissingConfig(section.get(Keys.SUBSCRIPTION_ON_MISSING_HANDLER), switchedOff)));
     }
 
     private static Value<RedactConfig> redact(Section section) {
         Map<String, List<String>> events = section.section("events").lists();
         Map<String, List<String>> commands = section.section("commands").lists();
-        var scrub = section.value(Keys.SCRUB);
-        return section.make(() -> new RedactConfig(events, commands, scrub.get()));
+        return section.make(() -> new RedactConfig(events, commands, section.get(Keys.SCRUB)));
     }
 
     private static Value<RetentionConfig> retention(Section section) {
-        var done = section.value(Keys.RETENTION_DONE);
-        var dead = section.value(Keys.RETENTION_DEAD);
-        var every = section.value(Keys.RETENTION_EVERY);
-        return section.make(() -> new RetentionConfig(done.get(), dead.get(), every.get()));
+        return section.make(() -> new RetentionConfig(
+                section.get(Keys.RETENTION_DONE), section.get(Keys.RETENTION_DEAD), section.get(Keys.RETENTION_EVERY)));
     }
 
     private static Value<HttpConfig> http(Section section) {
-        var enabled = section.value(Keys.HTTP_ENABLED);
-        var host = section.value(Keys.HTTP_HOST);
-        var port = section.value(Keys.HTTP_PORT);
-        return section.make(() -> new HttpConfig(enabled.get(), host.get(), port.get()));
+        return section.make(() -> new HttpConfig(
+                section.get(Keys.HTTP_ENABLED), section.get(Keys.HTTP_HOST), section.get(Keys.HTTP_PORT)));
     }
 
     private static <T> Map<String, T> valuesOf(Map<String, Value<T>> values) {

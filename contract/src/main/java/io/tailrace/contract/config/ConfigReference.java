@@ -1,5 +1,6 @@
 package io.tailrace.contract.config;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,40 +30,21 @@ public final class ConfigReference {
         Map<String, List<Key<?>>> sections = new LinkedHashMap<>();
         for (Key<?> key : Keys.ALL) {
             int dot = key.path().indexOf('.');
-            sections.computeIfAbsent(
-                            dot < 0 ? key.path() : key.path().substring(0, dot), absent -> new java.util.ArrayList<>())
+            sections.computeIfAbsent(dot < 0 ? key.path() : key.path().substring(0, dot), absent -> new ArrayList<>())
                     .add(key);
         }
         return sections;
     }
 
     private static String row(Key<?> key) {
-        String range = key.range().isEmpty() ? "" : "; " + key.range();
+        String range = key.type().range().isEmpty() ? "" : "; " + key.type().range();
         return "| `%s` | %s | %s | %s |\n"
                 .formatted(key.path(), key.type().form() + range, byDefault(key), key.description());
     }
 
     private static String byDefault(Key<?> key) {
-        if (key == Keys.ON_DEAD_LETTER_BY_NAME) {
-            return "as for the unversioned name, else `executor.on-dead-letter`";
-        }
-        if (key.path().startsWith("executor.retry-by-name.")) {
-            return "as in `executor.retry`";
-        }
-        if (key == Keys.RULE_AUDIT) {
-            return "as in `router.routes.audit`";
-        }
-        if (key.path().startsWith(Keys.RULE_RETRY.section)) {
-            return "as in `router.retry`";
-        }
-        if (key == Keys.RULE_ON_DEAD_LETTER) {
-            return "as in `router.routes.on-dead-letter`";
-        }
-        if (key == Keys.RULE_TOPIC) {
-            return "the default route";
-        }
-        if (key == Keys.SOURCE.name || key == Keys.SOURCES.name) {
-            return "the database";
+        if (key.inherited() != null) {
+            return key.inherited();
         }
         if (key.byDefault() == null) {
             return key.path().contains("[]") || key.path().contains(".*.") ? "required in each" : "**required**";

@@ -54,7 +54,7 @@ public record ExecutorConfig(
         Keys.WORKERS.require(workers);
         Keys.HANDLER_TIMEOUT.require(handlerTimeout);
         Keys.EXECUTOR_STOP_TIMEOUT.require(stopTimeout);
-        WebhookKeys.EXTERNAL_LEASE.require(externalLease);
+        Keys.EXTERNAL_LEASE.require(externalLease);
         webhooks.keySet().forEach(ExecutorConfig::requireName);
     }
 

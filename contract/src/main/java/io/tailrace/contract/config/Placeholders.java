@@ -24,10 +24,6 @@ final class Placeholders {
         this.surroundings = surroundings;
     }
 
-    static boolean in(String text) {
-        return text.contains("${");
-    }
-
     static boolean namesFile(String text) {
         return text.contains("${" + FILE);
     }

@@ -18,41 +18,32 @@ final class RoutesReader {
     /** @param subscriptions whose topics no rule may name */
     static Value<RoutesConfig> read(
             Section section, Value<Namespace> namespace, Value<RetryPolicy> common, List<String> subscriptions) {
-        var byDefault = section.value(Keys.ROUTES_DEFAULT);
-        Value<Boolean> audit = section.value(Keys.ROUTES_AUDIT);
-        Value<OnDeadLetter> onDeadLetter = section.value(Keys.ROUTES_ON_DEAD_LETTER);
-        Defaults defaults = new Defaults(audit, onDeadLetter, common);
         List<Section> elements = section.list("rules");
         List<Value<Rule>> rules =
-                elements.stream().map(each -> rule(each, defaults)).toList();
+                elements.stream().map(each -> rule(each, section, common)).toList();
         if (namespace.orNull() != null) {
             report(elements, rules, new Topics(namespace.get()), subscriptions);
         }
         return section.make(() -> new RoutesConfig(
-                byDefault.get(),
-                audit.get(),
-                onDeadLetter.get(),
+                section.get(Keys.ROUTES_DEFAULT),
+                section.get(Keys.ROUTES_AUDIT),
+                section.get(Keys.ROUTES_ON_DEAD_LETTER),
                 rules.stream().map(Value::get).toList()));
     }
 
-    private static Value<Rule> rule(Section element, Defaults defaults) {
-        Value<String> pattern = element.value(Keys.RULE_PATTERN);
-        Value<String> topic = element.value(Keys.RULE_TOPIC);
-        Value<String> legacyTopic = element.value(Keys.RULE_LEGACY_TOPIC);
-        var partitionKey = element.value(Keys.RULE_PARTITION_KEY);
-        var onDeadLetter = element.value(Keys.RULE_ON_DEAD_LETTER.byDefault(defaults.end()));
-        Value<Boolean> audit = element.value(Keys.RULE_AUDIT.byDefault(defaults.audits()));
-        Section below = element.section("retry");
-        Value<RetryPolicy> policy = ConfigReader.retry(below, Keys.RULE_RETRY.ofName(defaults.retry()));
+    private static Value<Rule> rule(Section element, Section routes, Value<RetryPolicy> common) {
+        OnDeadLetter onDeadLetter = routes.value(Keys.ROUTES_ON_DEAD_LETTER).orElse(OnDeadLetter.CONTINUE);
+        boolean audit = routes.value(Keys.ROUTES_AUDIT).orElse(true);
+        Value<RetryPolicy> policy = ConfigReader.retry(element.section("retry"), Keys.RULE_RETRY, common);
         boolean hasPolicy = element.has("retry");
         return element.make(() -> new Rule(
-                pattern.get(),
-                given(topic),
-                given(legacyTopic),
-                partitionKey.get(),
+                element.get(Keys.RULE_PATTERN),
+                given(element.get(Keys.RULE_TOPIC, "")),
+                given(element.get(Keys.RULE_LEGACY_TOPIC)),
+                element.get(Keys.RULE_PARTITION_KEY),
                 hasPolicy ? Optional.of(policy.get()) : Optional.empty(),
-                onDeadLetter.get(),
-                audit.get()));
+                element.get(Keys.RULE_ON_DEAD_LETTER, onDeadLetter),
+                element.get(Keys.RULE_AUDIT, audit)));
     }
 
     /** Of the rules that can be read: those that cannot are reported already. */
@@ -74,23 +65,7 @@ final class RoutesReader {
         }
     }
 
-    private static Optional<String> given(Value<String> text) {
-        return Optional.of(text.get()).filter(each -> !each.isEmpty());
-    }
-
-    /** What a rule is when it does not say otherwise; of what cannot be read itself, anything will do. */
-    private record Defaults(Value<Boolean> audit, Value<OnDeadLetter> onDeadLetter, Value<RetryPolicy> common) {
-
-        boolean audits() {
-            return audit.orNull() == null || audit.get();
-        }
-
-        OnDeadLetter end() {
-            return onDeadLetter.orNull() == null ? OnDeadLetter.CONTINUE : onDeadLetter.get();
-        }
-
-        RetryPolicy retry() {
-            return common.orNull() == null ? RetryPolicy.EVENTS : common.get();
-        }
+    private static Optional<String> given(String text) {
+        return Optional.of(text).filter(each -> !each.isEmpty());
     }
 }

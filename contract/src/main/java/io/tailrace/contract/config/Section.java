@@ -2,36 +2,52 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ValueType.Unreadable;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One mapping of the file while it is read. Whoever reads a key takes it; what nobody took is unknown. Problems are collected, not
+ * One mapping of the file while it is read. Its single values are read at once, as {@link Keys} declares them; sections and lists
+ * are read on request, and any other name is unknown. Problems are collected, not
  * thrown, so that all are reported at once.
  */
 final class Section {
 
     private final String path;
+
+    /** The start of the paths of its keys in {@link Keys}, such as {@code sources[].}. */
+    private final String prefix;
+
+    private final Map<String, Object> values = new HashMap<>();
     private final Map<?, ?> node;
     private final Report report;
     private final Set<String> taken = new HashSet<>();
     private final Map<String, Secret> fromFiles = new HashMap<>();
 
-    private Section(String path, Map<?, ?> node, Report report) {
+    private Section(String path, String prefix, Map<?, ?> node, Report report) {
         this.path = path;
+        this.prefix = prefix;
         this.node = node;
         this.report = report;
         report.sections.add(this);
+        for (Key<?> key : Keys.ALL) {
+            boolean isSingleValue = !key.name().equals("*") && key.type() != ValueType.NAMES;
+            boolean inherits = key.inherited() != null && !has(key.name());
+            if (key.path().equals(prefix + key.name()) && isSingleValue && !inherits) {
+                read(key);
+            }
+        }
     }
 
     static Section top(Map<?, ?> tree, Report report) {
-        return new Section("", tree, report);
+        return new Section("", "", tree, report);
     }
 
     /** From the top of the file. */
@@ -54,14 +70,20 @@ final class Section {
         report.add(path, problem);
     }
 
-    /** What a key says, or its default; a problem is reported now and met again when the value is asked for. */
+    /** The value of a key, or its default; missing if a problem was reported. */
+    @SuppressWarnings("unchecked") // read() stores what the type of the key returns.
     <T extends Comparable<? super T>> Value<T> value(Key<T> key) {
-        return value(key, false);
+        return new Value<>((T) values.get(key.name()));
     }
 
-    /** The same for a key that may also be written as a list. */
-    Value<String> commaSeparated(Key<String> key) {
-        return value(key, true);
+    /** For use inside {@link #make}, which it ends if the value has a problem. */
+    <T extends Comparable<? super T>> T get(Key<T> key) {
+        return value(key).get();
+    }
+
+    /** The same with a value for a key that is absent. */
+    <T extends Comparable<? super T>> T get(Key<T> key, T inherited) {
+        return has(key.name()) ? get(key) : inherited;
     }
 
     /** A list of single values with commas between them; anything else as it is. */
@@ -71,19 +93,16 @@ final class Section {
                 : found;
     }
 
-    private <T extends Comparable<? super T>> Value<T> value(Key<T> key, boolean takesList) {
-        String name = key.path().substring(key.path().lastIndexOf('.') + 1);
-        taken.add(name);
-        String here = pathOf(name);
+    private <T extends Comparable<? super T>> void read(Key<T> key) {
+        taken.add(key.name());
         try {
-            T value = key.type().reading().read(report.placeholders.fill(textOf(key, name, takesList)));
-            if (!key.allows(value)) {
-                throw new Unreadable("must be " + key.range());
+            T value = key.type().reading().read(report.placeholders.fill(textOf(key)));
+            if (!key.type().allows().test(value)) {
+                throw new Unreadable("must be " + key.type().range());
             }
-            return Value.of(value);
+            values.put(key.name(), value);
         } catch (Unreadable problem) {
-            report.add(here, problem.problem());
-            return Value.missing();
+            report(key.name(), problem.problem());
         }
     }
 
@@ -97,8 +116,9 @@ final class Section {
         return Placeholders.namesFile(String.valueOf(node.get(name)));
     }
 
-    private String textOf(Key<?> key, String name, boolean takesList) throws Unreadable {
-        Object found = takesList ? joined(node.get(name)) : node.get(name);
+    private String textOf(Key<?> key) throws Unreadable {
+        String name = key.name();
+        Object found = key.type() == ValueType.COMMA_SEPARATED ? joined(node.get(name)) : node.get(name);
         if (found instanceof Map || found instanceof List) {
             throw new Unreadable("must be a single value (" + key.type().form() + ")");
         }
@@ -116,12 +136,17 @@ final class Section {
 
     /** A mapping below; empty when it is not there. */
     Section section(String name) {
+        return section(name, name);
+    }
+
+    private Section section(String name, String declaredAs) {
         taken.add(name);
         Object found = node.get(name);
         if (found != null && !(found instanceof Map)) {
             report.add(pathOf(name), "must be a section with keys of its own");
         }
-        return new Section(pathOf(name), found instanceof Map<?, ?> map ? map : Map.of(), report);
+        return new Section(
+                pathOf(name), prefix + declaredAs + ".", found instanceof Map<?, ?> map ? map : Map.of(), report);
     }
 
     /** The elements of a list of mappings. */
@@ -139,7 +164,7 @@ final class Section {
         for (int i = 0; i < elements.size(); i++) {
             String at = pathOf(name) + "[" + i + "]";
             if (elements.get(i) instanceof Map<?, ?> map) {
-                sections.add(new Section(at, map, report));
+                sections.add(new Section(at, prefix + name + "[].", map, report));
             } else {
                 report.add(at, "must be a section with keys of its own");
             }
@@ -160,7 +185,7 @@ final class Section {
     Map<String, Section> sections() {
         Map<String, Section> named = new TreeMap<>();
         for (Object name : node.keySet()) {
-            named.put(String.valueOf(name), section(String.valueOf(name)));
+            named.put(String.valueOf(name), section(String.valueOf(name), "*"));
         }
         return named;
     }
@@ -194,7 +219,7 @@ final class Section {
 
     /** A list of texts; one that is empty or not there is a problem. */
     Value<List<String>> texts(Key<?> key) {
-        String name = key.path().substring(key.path().lastIndexOf('.') + 1);
+        String name = key.name();
         taken.add(name);
         Object found = node.get(name);
         if (!(found instanceof List<?> elements)
@@ -303,6 +328,11 @@ final class Section {
             return new Value<>(null);
         }
 
+        /** Any value will do in place of a missing one: it only lets the checks go on. */
+        T orElse(T other) {
+            return orNull == null ? other : orNull;
+        }
+
         T get() {
             if (orNull == null) {
                 throw new Missing();
@@ -341,16 +371,14 @@ final class Section {
 
         void add(String path, String shown, String message) {
             Integer line = lines.get(path);
-            problems.add(new Problem(
-                    shown, line == null ? java.util.OptionalInt.empty() : java.util.OptionalInt.of(line), message));
+            problems.add(new Problem(shown, line == null ? OptionalInt.empty() : OptionalInt.of(line), message));
         }
 
         /** All of them, in the order of the file; those of keys that do not stand there come last. */
         List<Problem> problems() {
             List.copyOf(sections).forEach(Section::reportUnknown);
             return problems.stream()
-                    .sorted(java.util.Comparator.comparingInt(
-                            problem -> problem.line().orElse(Integer.MAX_VALUE)))
+                    .sorted(Comparator.comparingInt(problem -> problem.line().orElse(Integer.MAX_VALUE)))
                     .toList();
         }
     }

@@ -46,7 +46,7 @@ public record SourceConfig(
         Objects.requireNonNull(sslMode, "sslMode");
         Objects.requireNonNull(tables, "tables");
         properties = Map.copyOf(properties);
-        Keys.SOURCE.port.require(port);
+        Keys.SOURCE_PORT.require(port);
         // A database may be called anything.
         if (!name.equals(database) && !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name '%s' must be 1 to %d characters of A-Z, a-z, 0-9, '_', '-' and '.'"

@@ -18,20 +18,20 @@ final class SourceReader {
 
     /** Reads both if both are there: whatever is wrong with them is said at once. */
     static Value<List<SourceConfig>> read(Section top) {
-        boolean both = top.has(ONE) && top.has(SEVERAL);
-        if (both) {
-            top.report(SEVERAL, "stands beside source: move that one into the list, and delete it there");
+        if (!top.has(SEVERAL)) {
+            return one(top);
         }
-        Value<List<SourceConfig>> one = top.has(ONE) || !top.has(SEVERAL) ? one(top) : Value.missing();
-        Value<List<SourceConfig>> several = top.has(SEVERAL) ? several(top) : Value.missing();
-        if (both) {
-            return Value.missing();
+        if (!top.has(ONE)) {
+            return several(top);
         }
-        return top.has(SEVERAL) ? several : one;
+        top.report(SEVERAL, "stands beside source: move that one into the list, and delete it there");
+        one(top);
+        several(top);
+        return Value.missing();
     }
 
     private static Value<List<SourceConfig>> one(Section top) {
-        Value<SourceConfig> source = source(top.section(ONE), Keys.SOURCE);
+        Value<SourceConfig> source = source(top.section(ONE));
         return top.make(() -> List.of(source.get()));
     }
 
@@ -39,7 +39,7 @@ final class SourceReader {
         List<Value<SourceConfig>> sources = new ArrayList<>();
         Map<String, SourceConfig> readable = new LinkedHashMap<>();
         for (Section element : top.filledList(SEVERAL, "lists no source")) {
-            Value<SourceConfig> source = source(element, Keys.SOURCES);
+            Value<SourceConfig> source = source(element);
             sources.add(source);
             if (source.orNull() != null) {
                 readable.put(element.path(), source.get());
@@ -52,37 +52,29 @@ final class SourceReader {
                 : top.make(() -> sources.stream().map(Value::get).toList());
     }
 
-    private static Value<SourceConfig> source(Section section, SourceKeys keys) {
-        Value<String> host = section.value(keys.host);
-        Value<Integer> port = section.value(keys.port);
-        Value<String> database = section.value(keys.database);
-        Value<String> name = section.has(SourceKeys.NAME) ? section.value(keys.name) : database;
-        Value<String> user = section.value(keys.user);
-        Value<String> password = section.value(keys.password);
-        Value<String> sslMode = section.value(keys.sslMode);
-        Map<String, Secret> properties = properties(section, keys);
+    private static Value<SourceConfig> source(Section section) {
+        Value<String> user = section.value(Keys.SOURCE_USER);
+        Map<String, Secret> properties = properties(section);
         if (user.orNull() != null && section.namesFile("user")) {
             // Secret stores may rotate the user together with the password.
             properties.put("user", section.secret("user", user.get()));
         }
         Section below = section.section("tables");
-        Value<String> schema = below.value(keys.schema);
-        Value<String> outbox = below.value(keys.outbox);
-        Value<String> internalCommand = below.value(keys.internalCommand);
-        Value<TableNames> tables = below.make(() -> new TableNames(schema.get(), outbox.get(), internalCommand.get()));
+        Value<TableNames> tables = below.make(() -> new TableNames(
+                below.get(Keys.SOURCE_SCHEMA), below.get(Keys.SOURCE_OUTBOX), below.get(Keys.SOURCE_INTERNAL_COMMAND)));
         return section.make(() -> new SourceConfig(
-                name.get(),
-                host.get(),
-                port.get(),
-                database.get(),
+                section.get(Keys.SOURCE_NAME, section.get(Keys.SOURCE_DATABASE)),
+                section.get(Keys.SOURCE_HOST),
+                section.get(Keys.SOURCE_PORT),
+                section.get(Keys.SOURCE_DATABASE),
                 user.get(),
-                section.secret("password", password.get()),
-                sslMode(sslMode.get(), properties),
+                section.secret("password", section.get(Keys.SOURCE_PASSWORD)),
+                sslMode(section.get(Keys.SOURCE_SSL_MODE), properties),
                 tables.get(),
                 properties));
     }
 
-    private static Map<String, Secret> properties(Section source, SourceKeys keys) {
+    private static Map<String, Secret> properties(Section source) {
         Map<String, Secret> properties = new HashMap<>();
         Section further = source.section("properties");
         Map<String, String> texts = further.texts();
@@ -90,8 +82,8 @@ final class SourceReader {
             DriverProperties.problem(name, texts.keySet()).ifPresent(problem -> further.report(name, problem));
             properties.put(name, further.secret(name, text));
         });
-        for (Key<String> key : keys.tls) {
-            String name = key.path().substring(key.path().lastIndexOf('.') + 1);
+        for (Key<String> key : Keys.SOURCE_TLS) {
+            String name = key.name();
             String text = source.value(key).orNull();
             if (text != null && text.contains("-----BEGIN")) {
                 source.report(name, "must be the path of a file, not its content");

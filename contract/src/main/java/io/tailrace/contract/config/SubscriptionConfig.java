@@ -44,7 +44,7 @@ public record SubscriptionConfig(
         Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         Objects.requireNonNull(missing, "missing");
         events = List.copyOf(events);
-        SubscriptionKeys.WORKERS.require(workers);
+        Keys.SUBSCRIPTION_WORKERS.require(workers);
         if (!Topics.isSubscriptionName(name)) {
             throw new IllegalArgumentException(
                     ("a subscription may not be called '%s': 1 to 60 of a-z, 0-9, '_' and '-', beginning with a letter, and none of"

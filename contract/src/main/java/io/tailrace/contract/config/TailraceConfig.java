@@ -97,103 +97,48 @@ public record TailraceConfig(
 
     /** The same with events that are something else. */
     public TailraceConfig with(OutboxConfig events) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                events,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http);
+        return replacing(events);
     }
 
     /** The same with these secrets. */
     public TailraceConfig with(RedactConfig secrets) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                secrets,
-                retention,
-                http);
+        return replacing(secrets);
     }
 
     /** The same with rows that stay for another time. */
     public TailraceConfig with(RetentionConfig times) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                times,
-                http);
+        return replacing(times);
     }
 
     /** The same with another router. */
     public TailraceConfig with(RouterConfig changed) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                changed,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http);
+        return replacing(changed);
     }
 
-    /** The same with another executor. */
+    /** The same with another Kafka cluster. */
     public TailraceConfig with(KafkaConfig changed) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                changed,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http);
+        return replacing(changed);
     }
 
     /** The same with another configuration of the executor. */
     public TailraceConfig with(ExecutorConfig changed) {
+        return replacing(changed);
+    }
+
+    private TailraceConfig replacing(Record section) {
+        Objects.requireNonNull(section, "section");
         return new TailraceConfig(
                 namespace,
                 sources,
-                kafka,
+                section instanceof KafkaConfig other ? other : kafka,
                 topics,
-                outbox,
+                section instanceof OutboxConfig other ? other : outbox,
                 engine,
-                router,
-                changed,
+                section instanceof RouterConfig other ? other : router,
+                section instanceof ExecutorConfig other ? other : executor,
                 subscriptions,
-                redact,
-                retention,
+                section instanceof RedactConfig other ? other : redact,
+                section instanceof RetentionConfig other ? other : retention,
                 http);
     }
 

@@ -6,11 +6,10 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * How a value is written in the configuration file: its form, its unit, and the two directions between text and value.
@@ -18,10 +17,15 @@ import java.util.stream.Collectors;
  * @param form for people, such as {@code duration}
  * @param reading of the text; throws {@link Unreadable} with what is wrong, never quoting the text
  * @param writing the inverse, for defaults and ranges
+ * @param range such as {@code 1 to 1000}; empty if all values are allowed
  */
-record ValueType<T extends Comparable<? super T>>(String form, Reading<T> reading, Function<T, String> writing) {
+record ValueType<T extends Comparable<? super T>>(
+        String form, Reading<T> reading, Function<T, String> writing, String range, Predicate<T> allows) {
 
     static final ValueType<String> TEXT = new ValueType<>("text", text -> text, text -> text);
+
+    /** A text that may also be written as a list. */
+    static final ValueType<String> COMMA_SEPARATED = new ValueType<>("text", text -> text, text -> text);
 
     static final ValueType<Integer> NUMBER = new ValueType<>("whole number", ValueType::number, String::valueOf);
 
@@ -44,35 +48,32 @@ record ValueType<T extends Comparable<? super T>>(String form, Reading<T> readin
 
     private static final List<String> SIZE_UNITS = List.of("GiB", "MiB", "KiB");
 
-    ValueType {
-        Objects.requireNonNull(form, "form");
+    ValueType(String form, Reading<T> reading, Function<T, String> writing) {
+        this(form, reading, writing, "", value -> true);
+    }
+
+    ValueType<T> between(T least, T most) {
+        Predicate<T> within = value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0;
+        return new ValueType<>(form, reading, writing, writing.apply(least) + " to " + writing.apply(most), within);
     }
 
     /** One word of an enum, written in lower case with hyphens. */
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> choices) {
-        return new ValueType<>(
-                Arrays.stream(choices.getEnumConstants()).map(ValueType::word).collect(Collectors.joining(" or ")),
-                text -> Arrays.stream(choices.getEnumConstants())
-                        .filter(choice -> word(choice).equals(text))
-                        .findFirst()
-                        .orElseThrow(() -> new Unreadable("must be one of "
-                                + Arrays.stream(choices.getEnumConstants())
-                                        .map(ValueType::word)
-                                        .toList())),
-                ValueType::word);
+        E[] all = choices.getEnumConstants();
+        List<String> words = Arrays.stream(all).map(ValueType::word).toList();
+        return new ValueType<>(String.join(" or ", words), text -> all[indexIn(words, text)], ValueType::word);
     }
 
     /** One of a few words. */
     static ValueType<String> oneOf(List<String> words) {
-        return new ValueType<>(
-                String.join(", ", words),
-                text -> {
-                    if (!words.contains(text)) {
-                        throw new Unreadable("must be one of " + words);
-                    }
-                    return text;
-                },
-                text -> text);
+        return new ValueType<>(String.join(", ", words), text -> words.get(indexIn(words, text)), text -> text);
+    }
+
+    private static int indexIn(List<String> words, String text) throws Unreadable {
+        if (!words.contains(text)) {
+            throw new Unreadable("must be one of " + words);
+        }
+        return words.indexOf(text);
     }
 
     private static String word(Enum<?> choice) {

@@ -27,9 +27,9 @@ public record WebhookConfig(
     public WebhookConfig {
         Objects.requireNonNull(url, "url");
         headers = Map.copyOf(headers);
-        WebhookKeys.TIMEOUT.require(timeout);
-        WebhookKeys.CONNECT_TIMEOUT.require(connectTimeout);
-        WebhookKeys.RETRY_AFTER.require(retryAfter);
+        Keys.WEBHOOK_TIMEOUT.require(timeout);
+        Keys.WEBHOOK_CONNECT_TIMEOUT.require(connectTimeout);
+        Keys.WEBHOOK_RETRY_AFTER.require(retryAfter);
         parsed(url);
     }
 
