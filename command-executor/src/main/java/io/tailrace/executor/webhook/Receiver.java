@@ -1,7 +1,6 @@
 package io.tailrace.executor.webhook;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.WebhookConfig;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -17,7 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
-import java.security.KeyStore;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -27,6 +26,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
@@ -84,12 +84,12 @@ final class Receiver {
         }
     }
 
-    /** @param roots whose signatures count; null for those of Java */
-    Receiver(WebhookConfig config, Resolver resolver, @Nullable KeyStore roots) {
-        this(config, resolver, roots, AddressGuard::isPublic);
+    /** @param tls null for the trust store and key store of the JVM */
+    Receiver(WebhookConfig config, Resolver resolver, @Nullable SSLContext tls) {
+        this(config, resolver, tls, AddressGuard::isPublic);
     }
 
-    Receiver(WebhookConfig config, Resolver resolver, @Nullable KeyStore roots, Predicate<InetAddress> isPublic) {
+    Receiver(WebhookConfig config, Resolver resolver, @Nullable SSLContext tls, Predicate<InetAddress> isPublic) {
         this.isPublic = isPublic;
         this.uri = config.uri();
         this.config = config;
@@ -100,15 +100,27 @@ final class Receiver {
                 .followRedirects(HttpClient.Redirect.NEVER)
                 .proxy(HttpClient.Builder.NO_PROXY);
         if ("https".equalsIgnoreCase(uri.getScheme())) {
-            builder.sslContext(NamedTrust.context(host(), roots));
+            SSLContext context = tls == null ? defaultTls() : tls;
+            builder.sslContext(isAddress(host()) ? context : HostBoundTls.of(context, host()));
         }
         if (!isAddress(host())) {
-            // With it Java checks the certificate against the name too, though the connection is to an address.
+            // JSSE sends no server name by itself for a host without a dot.
             SSLParameters parameters = new SSLParameters();
             parameters.setServerNames(List.of(new SNIHostName(host())));
             builder.sslParameters(parameters);
         }
         this.client = builder.build();
+    }
+
+    /** Not {@link SSLContext#getDefault}, which an application may have replaced. */
+    private static SSLContext defaultTls() {
+        try {
+            return SSLContext.getInstance("Default");
+        } catch (GeneralSecurityException unusable) {
+            throw new IllegalArgumentException(
+                    "TLS cannot be set up (%s); check the javax.net.ssl properties".formatted(unusable.getCause()),
+                    unusable);
+        }
     }
 
     /**
@@ -232,16 +244,12 @@ final class Receiver {
                 .header("Host", uri.getPort() < 0 ? host() : host() + ":" + uri.getPort())
                 .POST(BodyPublishers.ofByteArray(body));
         headers.forEach(request::setHeader);
-        for (Map.Entry<String, Secret> own : config.headers().entrySet()) {
-            request.setHeader(own.getKey(), own.getValue().reveal());
-        }
+        config.headers().forEach((name, value) -> request.setHeader(name, value.reveal()));
         return request.build();
     }
 
     private URI at(InetAddress address) {
-        String numbers = address.getHostAddress();
-        int scope = numbers.indexOf('%');
-        String plain = scope < 0 ? numbers : numbers.substring(0, scope);
+        String plain = address.getHostAddress().replaceFirst("%.*", "");
         String path = uri.getRawPath() == null || uri.getRawPath().isEmpty() ? "/" : uri.getRawPath();
         return URI.create(uri.getScheme() + "://"
                 + (plain.indexOf(':') < 0 ? plain : "[" + plain + "]")
@@ -251,7 +259,7 @@ final class Receiver {
     }
 
     /** Such a host is its own address. */
-    static boolean isAddress(String host) {
+    private static boolean isAddress(String host) {
         return host.startsWith("[") || host.matches("[0-9.]+");
     }
 }

@@ -94,24 +94,26 @@ class ReceiverTest {
     @Test
     void theCertificateMustBeThatOfTheNameAndNotOfTheAddress(@TempDir Path directory) throws Exception {
         KeyStore ofName = keys(directory.resolve("name.p12"), "dns:hooks.example");
+        SSLContext shared = context(ofName);
         int port = serveWith(ofName, server -> {
             int at = server.getAddress().getPort();
-            assertThat(receiver("hooks.example", at, ofName)
+            assertThat(receiver("hooks.example", at, shared)
                             .post(new byte[0], Map.of())
                             .statusCode())
                     .isEqualTo(204);
             // By then there is a session that could be resumed.
-            assertThatThrownBy(() -> receiver("other.example", at, ofName).post(new byte[0], Map.of()))
+            assertThatThrownBy(() -> receiver("other.example", at, shared).post(new byte[0], Map.of()))
                     .isInstanceOf(SSLException.class);
         });
         assertThat(hosts).containsExactly("hooks.example:%d /".formatted(port));
         KeyStore ofAddress = keys(directory.resolve("address.p12"), "ip:127.0.0.1");
         serveWith(ofAddress, server -> {
             int at = server.getAddress().getPort();
-            assertThatThrownBy(() -> receiver("hooks.example", at, ofAddress).post(new byte[0], Map.of()))
+            assertThatThrownBy(() ->
+                            receiver("hooks.example", at, context(ofAddress)).post(new byte[0], Map.of()))
                     .isInstanceOf(SSLException.class)
-                    .hasMessageContaining("not for hooks.example");
-            assertThat(receiver("127.0.0.1", at, ofAddress)
+                    .hasMessageContaining("hooks.example");
+            assertThat(receiver("127.0.0.1", at, context(ofAddress))
                             .post(new byte[0], Map.of())
                             .statusCode())
                     .isEqualTo(204);
@@ -123,21 +125,14 @@ class ReceiverTest {
     void aReceiverMayAskForACertificateOfOurs(@TempDir Path directory) throws Exception {
         Path store = directory.resolve("name.p12");
         KeyStore keys = keys(store, "dns:hooks.example");
-        System.setProperty("javax.net.ssl.keyStore", store.toString());
-        System.setProperty("javax.net.ssl.keyStorePassword", "secret");
-        try {
-            asksForCertificate = true;
-            serveWith(
-                    keys,
-                    server -> assertThat(receiver(
-                                            "hooks.example", server.getAddress().getPort(), keys)
-                                    .post(new byte[0], Map.of())
-                                    .statusCode())
-                            .isEqualTo(204));
-        } finally {
-            System.clearProperty("javax.net.ssl.keyStore");
-            System.clearProperty("javax.net.ssl.keyStorePassword");
-        }
+        asksForCertificate = true;
+        serveWith(
+                keys,
+                server -> assertThat(
+                                receiver("hooks.example", server.getAddress().getPort(), context(keys))
+                                        .post(new byte[0], Map.of())
+                                        .statusCode())
+                        .isEqualTo(204));
     }
 
     @Test
@@ -247,25 +242,8 @@ class ReceiverTest {
                 .hasMessageNotContaining("t0ps");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "hooks.example.com, true",
-        "HOOKS.example.com, true",
-        "*.example.com, true",
-        "*.com, false",
-        "*, false",
-        "example.com, false",
-        "*.hooks.example.com, false",
-        "h*.example.com, false",
-        "other.example.com, false",
-    })
-    void aCertificateIsForAName(String name, boolean isFor) {
-        assertThat(NamedTrust.isFor(name, "hooks.example.com")).isEqualTo(isFor);
-    }
-
-    private static Receiver receiver(String host, int port, KeyStore roots) {
-        return new Receiver(
-                config("https://%s:%d".formatted(host, port), true), name -> new InetAddress[] {HERE}, roots);
+    private static Receiver receiver(String host, int port, SSLContext tls) {
+        return new Receiver(config("https://%s:%d".formatted(host, port), true), name -> new InetAddress[] {HERE}, tls);
     }
 
     private interface Served {
