@@ -20,6 +20,7 @@ import io.tailrace.cli.verbs.RunVerb;
 import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.Verb;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
@@ -27,6 +28,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** The root of the command line. */
 @Command(
@@ -58,7 +60,6 @@ import picocli.CommandLine.IVersionProvider;
             "2:the command line is wrong",
             "3:refused: configuration, database or topics do not allow it, and nothing was begun"
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  tailrace demo --once                         see the whole of it work",
             "  tailrace prove engine --kills 200            see it lose nothing, however often it is killed",
@@ -88,13 +89,23 @@ final class Tailrace extends Verb {
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new Tailrace());
         line.setCommandName(Called.name());
-        Called.putInto(line);
+        completeHelp(line);
         return line.registerConverter(UUID.class, Tailrace::rowId)
                 .setParameterExceptionHandler(new Failures())
                 .setExecutionExceptionHandler(new Failures())
                 .setExecutionStrategy(Tailrace::execute)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpWidth(HELP_WIDTH);
+    }
+
+    /** Gives the examples of a verb, and of all below it, their heading and the name under which the program was called. */
+    private static void completeHelp(CommandLine line) {
+        UsageMessageSpec help = line.getCommandSpec().usageMessage();
+        if (help.footer().length > 0 && help.footer()[0].startsWith("  tailrace ")) {
+            help.footerHeading("%nExamples:%n");
+        }
+        help.footer(Arrays.stream(help.footer()).map(Called::in).toArray(String[]::new));
+        line.getSubcommands().values().stream().distinct().forEach(Tailrace::completeHelp);
     }
 
     private static UUID rowId(String text) {

@@ -33,24 +33,33 @@ public class ConfigOption {
 
     private boolean hasSeveralSources;
 
+    /** As if this file had been named on the command line. */
+    public static ConfigOption of(Path file) {
+        ConfigOption option = new ConfigOption();
+        option.file = file;
+        return option;
+    }
+
     /** The file that is meant, whether or not it can be read. */
     public final Path file() {
-        if (file != null) {
-            return file;
+        if (file == null) {
+            file = find();
         }
+        return file;
+    }
+
+    private static Path find() {
         String named = System.getenv(VARIABLE);
         if (named != null && !named.isEmpty()) {
             return Path.of(named);
         }
+        String places = PLACES.stream().map(Path::toString).collect(Collectors.joining(" or "));
         return PLACES.stream()
                 .filter(Files::isRegularFile)
                 .findFirst()
                 .orElseThrow(() -> new ConfigRefused(
                         "no configuration: give one with --config or in $%s, or have %s; `%s dev` makes the last one"
-                                .formatted(
-                                        VARIABLE,
-                                        PLACES.stream().map(Path::toString).collect(Collectors.joining(" or ")),
-                                        Called.name())));
+                                .formatted(VARIABLE, places, Called.name())));
     }
 
     /** The sources that are meant of those that there are. */

@@ -29,26 +29,20 @@ import java.util.function.Predicate;
 final class Demo {
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(200);
+    private static final Duration PATIENCE = Duration.ofSeconds(150);
     private static final int MOST_TOLD = 10;
 
-    private final Story story = Story.DEMO;
     private final Clock clock;
     private final Consumer<String> progress;
     private final Lifetime lifetime;
-    private final Duration patience;
+
     private long startedMs;
 
-    /**
-     * Makes one.
-     *
-     * @param progress told a line at each step
-     * @param patience for all of it
-     */
-    Demo(Clock clock, Consumer<String> progress, Lifetime lifetime, Duration patience) {
+    /** @param progress gets a line at each step */
+    Demo(Clock clock, Consumer<String> progress, Lifetime lifetime) {
         this.clock = clock;
         this.progress = progress;
         this.lifetime = lifetime;
-        this.patience = patience;
     }
 
     /** It did not come to its end; the message says what was waited for, and the lines what is known. */
@@ -81,8 +75,8 @@ final class Demo {
         DeadLetters deadLetters = new DeadLetters(stack.config());
         String servers = stack.config().kafka().bootstrapServers();
         try (Witness witness = new Witness(servers, isRouted(stack))) {
-            tell("the shop opens: %d orders of %d customers", story.orders(), story.customers());
-            Shop.Day day = new Shop(story, database).open();
+            tell("the shop opens: %d orders of %d customers", Story.ORDERS, Story.CUSTOMERS);
+            Shop.Day day = new Shop(database).open();
             tell("%d orders committed, %d rolled back", day.committed(), day.rolledBack());
 
             await("everything but the two poisoned rows to arrive", stack, () -> {
@@ -112,7 +106,7 @@ final class Demo {
             });
             tell("counting");
             Counted counted = count(stack, database, parked(deadLetters).size());
-            return Summary.of(day, counted, replayed, elapsedMs() / 1000.0, story);
+            return Summary.of(day, counted, replayed, elapsedMs() / 1000.0);
         }
     }
 
@@ -139,19 +133,13 @@ final class Demo {
     private static Counted count(DemoStack stack, ShopDatabase database, int stillDead) throws SQLException {
         String servers = stack.config().kafka().bootstrapServers();
         Topics topics = stack.config().topicNames();
-        List<Sighting> routed;
-        try (Witness witness = new Witness(servers, isRouted(stack))) {
-            routed = witness.look();
-        }
+        List<Sighting> routed = Witness.readAll(servers, isRouted(stack));
         Set<String> delivery = Set.of(
                 topics.retry(Topics.EVENTS),
                 topics.retry(Topics.COMMANDS),
                 topics.deadLetters(Topics.EVENTS),
                 topics.deadLetters(Topics.COMMANDS));
-        List<Sighting> travelled;
-        try (Witness witness = new Witness(servers, delivery::contains)) {
-            travelled = witness.look();
-        }
+        List<Sighting> travelled = Witness.readAll(servers, delivery::contains);
         List<Effect> effects = database.effects();
         List<String> outOfOrder = new ArrayList<>(Tally.eventsOutOfOrder(routed));
         outOfOrder.addAll(Tally.effectsOutOfOrder(effects, Story.CHARGE_CARD));
@@ -198,7 +186,7 @@ final class Demo {
     private void await(String what, DemoStack stack, Condition condition)
             throws SQLException, InterruptedException, Stuck {
         while (!condition.holds()) {
-            if (elapsedMs() > patience.toMillis()) {
+            if (elapsedMs() > PATIENCE.toMillis()) {
                 throw new Stuck("waited in vain for " + what + diagnosis(stack));
             }
             if (lifetime.isAskedToEnd(LOOK_EVERY)) {

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -26,10 +25,8 @@ import picocli.CommandLine.Option;
             "Orders in transactions, some rolled back; events and commands, retries, two poisoned rows, their replay. Then what was",
             "committed is counted from outside against what arrived. Ends with 0 only if nothing is missing, duplicated or out of order."
         },
-        footer = {"", "Examples:", "  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
+        footer = {"  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
 public final class DemoVerb extends Verb.WithOutput {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(150);
 
     @Option(names = "--once", description = "Play once and end.")
     private boolean once;
@@ -44,7 +41,7 @@ public final class DemoVerb extends Verb.WithOutput {
         Path log = Files.createTempFile("tailrace-demo-", ".log");
         Logging.to(log);
         try (Lifetime lifetime = Lifetime.begin()) {
-            Demo demo = new Demo(Clock.systemUTC(), err::println, lifetime, PATIENCE);
+            Demo demo = new Demo(Clock.systemUTC(), err::println, lifetime);
             Summary summary = demo.run();
             print(summary);
             if (summary.isRight()) {

@@ -22,12 +22,11 @@ import java.util.concurrent.CompletionException;
  */
 final class Shop {
 
-    private final Story story;
     private final ShopDatabase database;
     private final TailraceClient client = TailraceClient.create();
 
-    Shop(Story story, ShopDatabase database) {
-        this.story = story;
+    Shop(ShopDatabase database) {
+
         this.database = database;
     }
 
@@ -44,7 +43,7 @@ final class Shop {
     /** Serves all customers; returns when every order is written. */
     Day open() {
         List<CompletableFuture<Day>> writers = new ArrayList<>();
-        for (int writer = 0; writer < story.writers(); writer++) {
+        for (int writer = 0; writer < Story.WRITERS; writer++) {
             Writer each = new Writer(writer);
             writers.add(CompletableFuture.supplyAsync(each::work, task -> {
                 Thread thread = new Thread(task, "shop-writer-" + each.number);
@@ -67,13 +66,13 @@ final class Shop {
 
         private Writer(int number) {
             this.number = number;
-            this.chance = new Random(story.seed() + number);
+            this.chance = new Random(Story.SEED + number);
         }
 
         private Day work() {
             try (Connection connection = database.connect()) {
                 connection.setAutoCommit(false);
-                while (committed < story.orders() / story.writers()) {
+                while (committed < Story.ORDERS / Story.WRITERS) {
                     order(connection);
                 }
                 return new Day(committed, rolledBack, savepoints);
@@ -83,28 +82,17 @@ final class Shop {
         }
 
         private void order(Connection connection) throws SQLException {
-            String customer =
-                    "customer-" + (chance.nextInt(story.customers() / story.writers()) * story.writers() + number);
+            String customer = "customer-" + (chance.nextInt(Story.CUSTOMERS / Story.WRITERS) * Story.WRITERS + number);
             int n = numbers.merge(customer, 1, Integer::sum);
             insertOrder(connection, customer, n);
-            client.outbox()
-                    .publish(
-                            connection,
-                            Event.of(Story.ORDER_PLACED).key(customer).json(json(n, 0)));
+            client.outbox().publish(connection, event(Story.ORDER_PLACED, customer, n));
             if (chance.nextInt(Story.SAVEPOINT) == 0) {
                 changeOfMind(connection, customer, n);
             }
             int failures = committed % Story.FAILING == Story.FAILING / 2 ? Story.FAILURES : 0;
-            client.commands()
-                    .schedule(
-                            connection,
-                            Command.of(Story.CHARGE_CARD).key(customer).json(json(n, failures)));
+            client.commands().schedule(connection, command(Story.CHARGE_CARD, customer, n, failures));
             if (committed % Story.LATER == Story.LATER / 2) {
-                client.commands()
-                        .schedule(
-                                connection,
-                                Command.of(Story.SEND_REMINDER).key(customer).json(json(n, 0)),
-                                later());
+                client.commands().schedule(connection, command(Story.SEND_REMINDER, customer, n, 0), later());
             }
             poison(connection, customer, n);
             if (chance.nextInt(Story.ROLLED_BACK) == 0) {
@@ -128,34 +116,22 @@ final class Shop {
         /** Rows that never were, within a transaction that is. */
         private void changeOfMind(Connection connection, String customer, int n) throws SQLException {
             Savepoint before = connection.setSavepoint();
-            client.outbox()
-                    .publish(
-                            connection,
-                            Event.of(Story.ORDER_PLACED).key(customer).json(json(n, 0)));
-            client.commands()
-                    .schedule(
-                            connection,
-                            Command.of(Story.CHARGE_CARD).key(customer).json(json(n, 0)));
+            client.outbox().publish(connection, event(Story.ORDER_PLACED, customer, n));
+            client.commands().schedule(connection, command(Story.CHARGE_CARD, customer, n, 0));
             connection.rollback(before);
             savepoints++;
         }
 
         /** In the middle of the day, once each; when that order is rolled back, with the next one. */
         private void poison(Connection connection, String customer, int n) throws SQLException {
-            if (committed != story.orders() / story.writers() / 2) {
+            if (committed != Story.ORDERS / Story.WRITERS / 2) {
                 return;
             }
             if (number == 0) {
-                client.outbox()
-                        .publish(
-                                connection,
-                                Event.of(Story.POINTS_GRANTED).key(customer).json(json(n, 0)));
+                client.outbox().publish(connection, event(Story.POINTS_GRANTED, customer, n));
             }
-            if (number == story.writers() - 1) {
-                client.commands()
-                        .schedule(
-                                connection,
-                                Command.of(Story.BOOK_CARRIER).key(customer).json(json(n, 0)));
+            if (number == Story.WRITERS - 1) {
+                client.commands().schedule(connection, command(Story.BOOK_CARRIER, customer, n, 0));
             }
         }
 
@@ -163,6 +139,14 @@ final class Shop {
             long range = Story.LATEST_LATER.minus(Story.SOONEST_LATER).toMillis();
             return Story.SOONEST_LATER.plusMillis((long) (chance.nextDouble() * range));
         }
+    }
+
+    private static Event event(String name, String customer, int n) {
+        return Event.of(name).key(customer).json(json(n, 0));
+    }
+
+    private static Command command(String name, String customer, int n, int failures) {
+        return Command.of(name).key(customer).json(json(n, failures));
     }
 
     private static String json(int n, int failures) {

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** The shop's own tables, and what its owner asks of them and of Tailrace's in plain SQL. */
-final class ShopDatabase {
+record ShopDatabase(SourceConfig source) {
 
     private static final String TABLES = """
             CREATE SCHEMA shop;
@@ -25,19 +25,11 @@ final class ShopDatabase {
             INSERT INTO shop.switches VALUES ('carrier', false);
             """;
 
-    private final String url;
-    private final String user;
-
-    ShopDatabase(SourceConfig source) {
-        this.url = source.jdbcUrl();
-        this.user = source.user();
-    }
-
     /** An effect of a command, as its handler wrote it down. */
     record Effect(UUID commandId, String name, String customer, int n) {}
 
     Connection connect() throws SQLException {
-        return DriverManager.getConnection(url, user, "");
+        return DriverManager.getConnection(source.jdbcUrl(), source.user(), "");
     }
 
     void create() throws SQLException {
@@ -68,67 +60,44 @@ final class ShopDatabase {
 
     /** In the order in which they were done. */
     List<Effect> effects() throws SQLException {
-        List<Effect> effects = new ArrayList<>();
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(
-                        "SELECT command_id, name, customer, n FROM shop.effects ORDER BY done")) {
-            while (rows.next()) {
-                effects.add(new Effect(
-                        rows.getObject(1, UUID.class), rows.getString(2), rows.getString(3), rows.getInt(4)));
-            }
-        }
-        return effects;
+        return query(
+                "SELECT command_id, name, customer, n FROM shop.effects ORDER BY done",
+                row -> new Effect(row.getObject(1, UUID.class), row.getString(2), row.getString(3), row.getInt(4)));
     }
 
     /** Commands that are neither done nor dead, a line for each, for a diagnosis. */
     List<String> unfinished(int most) throws SQLException {
-        List<String> lines = new ArrayList<>();
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery("""
-                        SELECT id, command_name, ordering_key, status, turn, attempts, place, not_before, run_at, last_error
-                        FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD') ORDER BY run_at LIMIT """ + " " + most)) {
-            while (rows.next()) {
-                lines.add("command %s %s key=%s %s turn=%d attempts=%d place=%s not_before=%s run_at=%s last_error=%s"
-                        .formatted(
-                                rows.getString(1),
-                                rows.getString(2),
-                                rows.getString(3),
-                                rows.getString(4),
-                                rows.getInt(5),
-                                rows.getInt(6),
-                                rows.getString(7),
-                                rows.getString(8),
-                                rows.getString(9),
-                                String.valueOf(rows.getString(10))
-                                        .lines()
-                                        .findFirst()
-                                        .orElse("")));
-            }
-        }
-        return lines;
+        String sql = """
+                SELECT format('command %s %s key=%s %s turn=%s attempts=%s place=%s not_before=%s run_at=%s last_error=%s',
+                              id, command_name, ordering_key, status, turn, attempts, place, not_before, run_at,
+                              split_part(last_error, chr(10), 1))
+                FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD') ORDER BY run_at
+                """;
+        return query(sql + "LIMIT " + most, row -> row.getString(1));
     }
 
     private Set<UUID> ids(String sql) throws SQLException {
-        Set<UUID> ids = new HashSet<>();
+        return new HashSet<>(query(sql, row -> row.getObject(1, UUID.class)));
+    }
+
+    private long number(String sql) throws SQLException {
+        return query(sql, row -> row.getLong(1)).get(0);
+    }
+
+    private interface RowReader<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    private <T> List<T> query(String sql, RowReader<T> reader) throws SQLException {
+        List<T> all = new ArrayList<>();
         try (Connection connection = connect();
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(sql)) {
             while (rows.next()) {
-                ids.add(rows.getObject(1, UUID.class));
+                all.add(reader.read(rows));
             }
         }
-        return ids;
-    }
-
-    private long number(String sql) throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(sql)) {
-            rows.next();
-            return rows.getLong(1);
-        }
+        return all;
     }
 
     private void execute(String sql) throws SQLException {

@@ -2,15 +2,15 @@ package io.tailrace.cli.demo;
 
 import java.time.Duration;
 
-/**
- * What happens in the shop, in numbers.
- *
- * @param orders committed ones
- * @param customers their ordering keys
- * @param writers threads that write them, each the only one for its customers
- * @param seed of everything that is random
- */
-record Story(int orders, int customers, int writers, long seed) {
+/** The names and numbers of the demo. */
+final class Story {
+
+    /** Committed orders. Orders and customers are shared out evenly between the writer threads. */
+    static final int ORDERS = 1_200;
+
+    static final int CUSTOMERS = 60;
+    static final int WRITERS = 4;
+    static final long SEED = 20_260_101L;
 
     static final String ORDER_PLACED = "sales.order-placed";
     static final String CARD_CHARGED = "billing.card-charged";
@@ -43,11 +43,5 @@ record Story(int orders, int customers, int writers, long seed) {
     static final Duration SOONEST_LATER = Duration.ofMillis(1_500);
     static final Duration LATEST_LATER = Duration.ofMillis(4_000);
 
-    static final Story DEMO = new Story(1_200, 60, 4, 20_260_101L);
-
-    Story {
-        if (orders % writers != 0 || customers % writers != 0) {
-            throw new IllegalArgumentException("orders and customers are shared out evenly between writers");
-        }
-    }
+    private Story() {}
 }

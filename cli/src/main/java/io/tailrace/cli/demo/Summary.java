@@ -1,5 +1,7 @@
 package io.tailrace.cli.demo;
 
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,17 +16,12 @@ record Summary(Map<String, Number> counts, List<String> wrong) {
 
     private static final int EXAMPLES = 5;
 
-    Summary {
-        counts = new LinkedHashMap<>(counts);
-        wrong = List.copyOf(wrong);
-    }
-
     /** Nothing is missing, duplicated or out of order, and everything that was meant to happen did. */
     boolean isRight() {
         return wrong.isEmpty();
     }
 
-    static Summary of(Shop.Day day, Counted counted, long replayed, double elapsedSeconds, Story story) {
+    static Summary of(Shop.Day day, Counted counted, long replayed, double elapsedSeconds) {
         Map<String, Number> counts = new LinkedHashMap<>();
         counts.put("orders", counted.orders());
         counts.put("orderingKeys", counted.keys());
@@ -45,7 +42,7 @@ record Summary(Map<String, Number> counts, List<String> wrong) {
         counts.put("deadLettered", counted.deadLettered());
         counts.put("replayed", replayed);
         counts.put("elapsedSeconds", Math.round(elapsedSeconds * 10) / 10.0);
-        return new Summary(counts, counted.wrong(day, replayed, story));
+        return new Summary(counts, counted.wrong(day, replayed));
     }
 
     /** What was seen from outside when everything had come to rest. */
@@ -61,8 +58,8 @@ record Summary(Map<String, Number> counts, List<String> wrong) {
 
         private static final long POISONED = 2;
 
-        private List<String> wrong(Shop.Day day, long replayed, Story story) {
-            List<String> wrong = new java.util.ArrayList<>();
+        private List<String> wrong(Shop.Day day, long replayed) {
+            List<String> wrong = new ArrayList<>();
             tell(wrong, "events committed and not routed", events.missing());
             tell(wrong, "events routed twice", events.duplicated());
             tell(wrong, "events routed that were never committed", events.unexpected());
@@ -74,14 +71,14 @@ record Summary(Map<String, Number> counts, List<String> wrong) {
             expect(wrong, "rows dead-lettered", POISONED, deadLettered);
             expect(wrong, "rows replayed", POISONED, replayed);
             expect(wrong, "rows still dead", 0, stillDead);
-            long failing = (long) story.orders() / Story.FAILING;
+            long failing = (long) Story.ORDERS / Story.FAILING;
             if (retried < failing) {
                 wrong.add("rows retried: at least %d expected, %d seen".formatted(failing, retried));
             }
             return wrong;
         }
 
-        private static void tell(List<String> wrong, String what, java.util.Collection<String> found) {
+        private static void tell(List<String> wrong, String what, Collection<String> found) {
             if (!found.isEmpty()) {
                 wrong.add("%s: %d, such as %s"
                         .formatted(

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,12 @@ final class Witness implements AutoCloseable {
         }
     }
 
+    static List<Sighting> readAll(String bootstrapServers, Predicate<String> topics) {
+        try (Witness witness = new Witness(bootstrapServers, topics)) {
+            return witness.look();
+        }
+    }
+
     /** Reads to the ends that the topics have now; all that was seen from the beginning, in the order of reading. */
     List<Sighting> look() {
         discover();
@@ -99,7 +106,7 @@ final class Witness implements AutoCloseable {
     }
 
     private static Sighting sighting(ConsumerRecord<byte[], byte[]> record) {
-        Map<String, String> headers = new java.util.HashMap<>();
+        Map<String, String> headers = new HashMap<>();
         for (Header header : record.headers()) {
             headers.put(header.key(), text(header.value()));
         }

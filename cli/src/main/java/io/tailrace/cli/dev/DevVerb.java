@@ -1,6 +1,5 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.cli.config.ConfigFile;
 import io.tailrace.cli.config.ConfigOption;
 import io.tailrace.cli.config.TextFile;
 import io.tailrace.cli.output.Called;
@@ -10,7 +9,6 @@ import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.HttpListener;
 import io.tailrace.cli.runtime.Lifetime;
 import io.tailrace.cli.runtime.PartName;
-import io.tailrace.cli.runtime.Reloading;
 import io.tailrace.cli.runtime.Service;
 import io.tailrace.cli.runtime.StartChecks;
 import io.tailrace.cli.verbs.Verb;
@@ -41,8 +39,6 @@ import picocli.CommandLine.Option;
             DevVerb.OPEN_TO_ALL
         },
         footer = {
-            "",
-            "Examples:",
             "  tailrace dev",
             "  tailrace dev --data /tmp/shop",
             "  tailrace dev --no-executor",
@@ -80,8 +76,7 @@ public final class DevVerb extends Verb {
                     noExecutor ? EnumSet.of(PartName.ENGINE, PartName.ROUTER) : EnumSet.allOf(PartName.class);
             HandlerJars jars = new StartChecks(yaml).require(parts, true);
             HttpListener.requireFree(config.http());
-            Service service = new Service(
-                    config, parts, jars, new Reloading(yaml, text -> ConfigFile.read(DevConfig.FILE, text)));
+            Service service = new Service(config, parts, jars, ConfigOption.of(yaml));
             try (EmbeddedStack stack = servers(data, config)) {
                 // Nobody else would stop it: it is a process of its own.
                 lifetime.beforeGivingUp(() -> stack.postgres().stopImmediate());

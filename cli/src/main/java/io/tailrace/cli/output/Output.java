@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -102,26 +103,22 @@ public final class Output {
     private void table(Collection<Row> rows) {
         List<String> columns = List.copyOf(rows.iterator().next().keySet());
         List<List<String>> lines = new ArrayList<>();
-        lines.add(columns.stream()
-                .map(column -> column.toUpperCase(java.util.Locale.ROOT))
-                .toList());
+        lines.add(
+                columns.stream().map(column -> column.toUpperCase(Locale.ROOT)).toList());
         for (Row row : rows) {
             lines.add(
                     columns.stream().map(column -> cell(text(row.get(column)))).toList());
         }
-        int[] widths = new int[columns.size()];
-        lines.forEach(line -> {
-            for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], line.get(i).length());
+        StringBuilder format = new StringBuilder();
+        for (int i = 0; i < columns.size(); i++) {
+            int width = 0;
+            for (List<String> line : lines) {
+                width = Math.max(width, line.get(i).length());
             }
-        });
-        for (List<String> line : lines) {
-            StringBuilder text = new StringBuilder();
-            for (int i = 0; i < widths.length; i++) {
-                text.append(pad(line.get(i), widths[i])).append("  ");
-            }
-            out().println(text.toString().stripTrailing());
+            format.append("%-").append(width + 2).append('s');
         }
+        lines.forEach(line ->
+                out().println(format.toString().formatted(line.toArray()).stripTrailing()));
     }
 
     /** One line, and nothing that moves a terminal's cursor. */

@@ -8,15 +8,13 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -46,21 +44,21 @@ public final class HttpListener implements AutoCloseable {
 
     /** @throws StartRefused when the address cannot be listened on */
     public static HttpListener start(HttpConfig config, PrometheusMeterRegistry metrics, Supplier<List<Part>> parts) {
-        limit("sun.net.httpserver.maxReqTime");
-        limit("sun.net.httpserver.maxRspTime");
+        // The JDK reads these once, before its first server is made; without them it waits for ever.
+        System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
+        System.getProperties().putIfAbsent("sun.net.httpserver.maxRspTime", REQUEST_SECONDS);
         HttpServer server;
         try {
             server = HttpServer.create(new InetSocketAddress(config.host(), config.port()), 0);
         } catch (IOException taken) {
             throw refusal(config, taken);
         }
-        ThreadPoolExecutor threads =
-                new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), task -> {
-                    Thread thread = new Thread(task, "tailrace-http");
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        ExecutorService threads = Executors.newFixedThreadPool(THREADS, task -> {
+            Thread thread = new Thread(task, "tailrace-http");
+            thread.setDaemon(true);
+            return thread;
+        });
+
         server.setExecutor(threads);
         server.createContext("/metrics", exchange -> answer(exchange, "/metrics", 200, metrics::scrape));
         server.createContext("/health/live", exchange -> {
@@ -75,13 +73,6 @@ public final class HttpListener implements AutoCloseable {
         HttpListener listener = new HttpListener(server, threads);
         LOG.info("Metrics and health on http://{}:{}", config.host(), listener.port());
         return listener;
-    }
-
-    /** The JDK's server waits without an end unless told otherwise, once, before the first one is made. */
-    private static void limit(String property) {
-        if (System.getProperty(property) == null) {
-            System.setProperty(property, REQUEST_SECONDS);
-        }
     }
 
     public int port() {
@@ -99,7 +90,7 @@ public final class HttpListener implements AutoCloseable {
                 .map(part -> "%s %s %s"
                                 .formatted(
                                         part.name(),
-                                        part.health().state().name().toLowerCase(java.util.Locale.ROOT),
+                                        part.health().state().name().toLowerCase(Locale.ROOT),
                                         part.health().detail())
                                 .strip()
                         + "\n")
@@ -120,9 +111,7 @@ public final class HttpListener implements AutoCloseable {
                 return;
             }
             exchange.sendResponseHeaders(status, bytes.length);
-            try (OutputStream out = exchange.getResponseBody()) {
-                out.write(bytes);
-            }
+            exchange.getResponseBody().write(bytes);
         }
     }
 

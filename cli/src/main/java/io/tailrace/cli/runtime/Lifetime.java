@@ -75,16 +75,7 @@ public final class Lifetime implements AutoCloseable {
      * @param work must be short
      */
     public void beforeGivingUp(Runnable work) {
-        last.set(() -> {
-            Thread thread = new Thread(work, "tailrace-last");
-            thread.setDaemon(true);
-            thread.start();
-            try {
-                thread.join(LAST_WITHIN.toMillis());
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        });
+        last.set(work);
     }
 
     @Override
@@ -103,7 +94,9 @@ public final class Lifetime implements AutoCloseable {
         try {
             Duration within = stopWithin.get();
             if (!ended.await(within.toMillis(), TimeUnit.MILLISECONDS)) {
-                last.get().run();
+                Thread work = new Thread(last.get(), "tailrace-last");
+                work.start();
+                work.join(LAST_WITHIN.toMillis());
                 System.err.println("Not stopped within " + within.toSeconds() + " s: given up.");
                 Runtime.getRuntime().halt(Exit.FAILED);
             }

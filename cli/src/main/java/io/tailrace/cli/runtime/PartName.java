@@ -2,7 +2,9 @@ package io.tailrace.cli.runtime;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
+import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
@@ -63,5 +65,37 @@ public enum PartName {
                             new UsageError("there is no part '" + part + "': say engine, router, executor or all")));
         }
         return names;
+    }
+
+    /** An executor and the upkeep of its source: wherever commands run somebody looks after them. To the outside it is the executor. */
+    private record KeptExecutor(Part executor, Part upkeep) implements Part {
+
+        @Override
+        public String name() {
+            return executor.name();
+        }
+
+        @Override
+        public void start() {
+            executor.start();
+            upkeep.start();
+        }
+
+        @Override
+        public Health health() {
+            return executor.health();
+        }
+
+        @Override
+        public void reload(RouterConfig changed) {
+            executor.reload(changed);
+            upkeep.reload(changed);
+        }
+
+        @Override
+        public void close() {
+            upkeep.close();
+            executor.close();
+        }
     }
 }

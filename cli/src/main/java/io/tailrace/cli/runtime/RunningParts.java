@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -99,7 +100,7 @@ public final class RunningParts implements AutoCloseable {
         }
     }
 
-    private static java.util.concurrent.Executor closer() {
+    private static Executor closer() {
         return task -> {
             Thread thread = new Thread(task, "tailrace-close");
             thread.setDaemon(true);

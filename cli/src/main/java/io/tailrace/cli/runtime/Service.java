@@ -1,10 +1,13 @@
 package io.tailrace.cli.runtime;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.config.TextFile;
 import io.tailrace.cli.output.Exit;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Parts that run until the process is asked to end, or one of them gives up. */
-public record Service(TailraceConfig config, Set<PartName> names, HandlerJars jars, Reloading reloading) {
+public record Service(TailraceConfig config, Set<PartName> names, HandlerJars jars, ConfigOption file) {
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(250);
 
@@ -38,11 +41,20 @@ public record Service(TailraceConfig config, Set<PartName> names, HandlerJars ja
                         Clock.systemUTC()))
                 .toList();
         try (RunningParts running = new RunningParts(parts, lifetime.stopWithin()).start();
-                ConfigReload reload = reloading.begin(config, running);
+                ConfigReload reload = watchFile(running);
                 HttpListener http =
                         config.http().enabled() ? HttpListener.start(config.http(), metrics, running::all) : null) {
             return watch(running, lifetime, err, onReady);
         }
+    }
+
+    /** Handles SIGHUP whichever parts run: the signal must not end a process that has nothing to reload. */
+    private ConfigReload watchFile(RunningParts running) {
+        Path path = file.file();
+        ConfigReload reload = new ConfigReload(
+                () -> TextFile.read(path), file::reread, config, running::reload, ConfigReload.LOOK_EVERY);
+        Hangup.listen(reload::ask);
+        return reload;
     }
 
     private static int watch(RunningParts running, Lifetime lifetime, PrintWriter err, Runnable onReady)

@@ -52,7 +52,7 @@ public final class CommandsVerbs extends Verb.Group {
                 "pending is the sum of due, scheduled and blocked: blocked ones may run but for an earlier one of their key that waits, or because",
                 "their name is held."
             },
-            footer = {"", "Example:", "  tailrace commands count --name 'billing.*'"})
+            footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
 
         @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
@@ -77,8 +77,6 @@ public final class CommandsVerbs extends Verb.Group {
             name = "list",
             description = "List commands, the youngest first, without their payloads.",
             footer = {
-                "",
-                "Examples:",
                 "  tailrace commands list --status dead",
                 "  tailrace commands list --name billing.charge-card --key customer-7 -o json"
             })
@@ -143,7 +141,7 @@ public final class CommandsVerbs extends Verb.Group {
     @Command(
             name = "show",
             description = "Show one command.",
-            footer = {"", "Example:", "  tailrace commands show 0190b7a0-0000-7000-8000-000000000001 --payload"})
+            footer = {"  tailrace commands show 0190b7a0-0000-7000-8000-000000000001 --payload"})
     static final class ShowVerb extends Verb.OnOneSource {
 
         @Parameters(paramLabel = "<id>", description = "The command.")
@@ -209,7 +207,7 @@ public final class CommandsVerbs extends Verb.Group {
     @Command(
             name = "cancel",
             description = "Cancel pending commands. One that runs now is not touched: the answer is running.",
-            footer = {"", "Example:", "  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001"})
+            footer = {"  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001"})
     static final class CancelVerb extends ChangeVerb {
 
         @Override
@@ -221,7 +219,7 @@ public final class CommandsVerbs extends Verb.Group {
     @Command(
             name = "run-now",
             description = "Make pending commands due now.",
-            footer = {"", "Example:", "  tailrace commands run-now 0190b7a0-0000-7000-8000-000000000001"})
+            footer = {"  tailrace commands run-now 0190b7a0-0000-7000-8000-000000000001"})
     static final class RunNowVerb extends ChangeVerb {
 
         @Override
@@ -234,8 +232,6 @@ public final class CommandsVerbs extends Verb.Group {
             name = "reschedule",
             description = "Make pending commands due at another instant.",
             footer = {
-                "",
-                "Example:",
                 "  tailrace commands reschedule 0190b7a0-0000-7000-8000-000000000001 --at 2030-01-01T09:00:00+01:00"
             })
     static final class RescheduleVerb extends ChangeVerb {
@@ -256,7 +252,7 @@ public final class CommandsVerbs extends Verb.Group {
     @Command(
             name = "requeue",
             description = "Bring dead commands back, each with a full new budget; what dlq replay does for commands.",
-            footer = {"", "Example:", "  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
+            footer = {"  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
     static final class RequeueVerb extends ChangeVerb {
 
         @Override
@@ -272,8 +268,6 @@ public final class CommandsVerbs extends Verb.Group {
                 "What the engine has not read stays, and a cancelled one until the time it was scheduled for."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace commands purge --older-than 24h --dry-run",
                 "  tailrace commands purge --older-than 24h --name 'billing.*' -o json"
             })

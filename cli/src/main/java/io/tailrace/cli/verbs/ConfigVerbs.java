@@ -31,7 +31,7 @@ public final class ConfigVerbs extends Verb.Group {
             name = "check",
             description =
                     "Name everything in a configuration that a start on this machine would refuse. Connects to nothing.",
-            footer = {"", "Example:", "  tailrace config check --config tailrace.yml"})
+            footer = {"  tailrace config check --config tailrace.yml"})
     static final class CheckVerb extends Verb.WithOutput {
 
         @Mixin

@@ -45,8 +45,6 @@ public final class DbVerbs extends Verb.Group {
                 "Does nothing that is done already, and refuses tables that are not as expected."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace db migrate --config tailrace.yml --grant-to shop_app",
                 "  tailrace db script | less                    the same as SQL to review"
             })
@@ -126,7 +124,7 @@ public final class DbVerbs extends Verb.Group {
             name = "script",
             description =
                     "Print what `db migrate` does to an empty database, as plain SQL for psql. Connects to nothing.",
-            footer = {"", "Example:", "  tailrace db script --only inbox > inbox.sql"})
+            footer = {"  tailrace db script --only inbox > inbox.sql"})
     static final class ScriptVerb extends Verb {
 
         @Mixin

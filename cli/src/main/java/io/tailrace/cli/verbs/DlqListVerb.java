@@ -30,12 +30,7 @@ import picocli.CommandLine.Option;
             "List dead letters, without their payloads.",
             "\"halts\": the key stops at this one, and so many newer rows wait until it is replayed, skipped or discarded."
         },
-        footer = {
-            "",
-            "Examples:",
-            "  tailrace dlq list",
-            "  tailrace dlq list --of events --reason no-route --name 'sales.*' -o json"
-        })
+        footer = {"  tailrace dlq list", "  tailrace dlq list --of events --reason no-route --name 'sales.*' -o json"})
 final class DlqListVerb extends Verb.WithOutput {
 
     @Mixin

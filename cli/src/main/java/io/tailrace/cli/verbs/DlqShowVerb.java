@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,8 +41,6 @@ import picocli.CommandLine.Parameters;
         name = "show",
         description = "Show one dead letter with its whole trail.",
         footer = {
-            "",
-            "Examples:",
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001",
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001 --payload"
         })
@@ -90,7 +89,7 @@ final class DlqShowVerb extends Verb.WithOutput {
     private Row row(DeadLetter letter, Optional<Halt> halt, SecretPaths secrets) {
         Headers headers = secrets.cut(letter.headers());
         Row row = DlqListVerb.row(new DeadLetters.Head(letter, letter.value().length()), halt, true, true)
-                .with("payload", letter.payload().name().toLowerCase(java.util.Locale.ROOT));
+                .with("payload", letter.payload().name().toLowerCase(Locale.ROOT));
         if (output.isJson()) {
             row.with("headers", headers(headers));
         } else {

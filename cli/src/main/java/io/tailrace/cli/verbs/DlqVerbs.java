@@ -45,8 +45,6 @@ public final class DlqVerbs extends Verb.Group {
                 "May be interrupted and run again: no row is replayed twice. Mend the cause first."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace dlq replay --reason no-route --dry-run",
                 "  tailrace dlq replay --of commands --name billing.charge-card",
                 "  tailrace dlq replay --of billing --reason retries-exhausted",
@@ -98,8 +96,6 @@ public final class DlqVerbs extends Verb.Group {
                 "The dead letter stays. It can be replayed later, and then comes behind what has gone on; or be discarded."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace dlq skip 0190b7a0-0000-7000-8000-000000000001 --dry-run",
                 "  tailrace dlq skip 0190b7a0-0000-7000-8000-000000000001 --why 'booked by hand'",
                 "",
@@ -127,8 +123,6 @@ public final class DlqVerbs extends Verb.Group {
                 "is dead is cancelled first: nothing can requeue it any more. The operations topic keeps who did it and why."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --dry-run",
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted anew'"
             })

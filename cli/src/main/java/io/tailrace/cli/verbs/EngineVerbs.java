@@ -62,8 +62,6 @@ public final class EngineVerbs extends Verb.Group {
                 "published twice."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace engine recover --from-table --dry-run         how many rows the raw topics lack",
                 "  tailrace engine recover --from-table                   publish them",
                 "  tailrace engine recover --accept-gap --note 'test data, INC-4711'",

@@ -25,7 +25,7 @@ final class PauseVerbs {
     @Command(
             name = "held",
             description = "List command names that do not run for now: paused, broken, or without a handler.",
-            footer = {"", "Example:", "  tailrace commands held"})
+            footer = {"  tailrace commands held"})
     static final class PausedCommands extends Verb.OnOneSource {
 
         @Override
@@ -41,7 +41,7 @@ final class PauseVerbs {
                 "Stop commands by name. They wait, without using an attempt, until the name is resumed; restarts change nothing.",
                 "Executors hear of it within a second. What runs meanwhile runs to its end."
             },
-            footer = {"", "Example:", "  tailrace commands pause billing.charge-card --why 'the bank moves'"})
+            footer = {"  tailrace commands pause billing.charge-card --why 'the bank moves'"})
     static final class PauseCommands extends Verb.OnOneSource {
 
         @Parameters(
@@ -65,7 +65,7 @@ final class PauseVerbs {
                 "Let commands of a name run again, whoever stopped them: an operator or, because of what they depend on, Tailrace.",
                 "Executors wake those that waited."
             },
-            footer = {"", "Example:", "  tailrace commands resume billing.charge-card"})
+            footer = {"  tailrace commands resume billing.charge-card"})
     static final class ResumeCommands extends Verb.OnOneSource {
 
         @Parameters(
@@ -84,7 +84,7 @@ final class PauseVerbs {
             name = "held",
             description =
                     "List events of all subscriptions that are not handled for now: paused, broken, or without a handler. * is all events of one.",
-            footer = {"", "Example:", "  tailrace subscriptions held"})
+            footer = {"  tailrace subscriptions held"})
     static final class PausedEvents extends Verb.OnOneSource {
 
         @Override
@@ -108,8 +108,6 @@ final class PauseVerbs {
                 "Executors hear of it within a second. What runs meanwhile runs to its end."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace subscriptions pause billing --why 'the bank moves'",
                 "  tailrace subscriptions pause billing sales.order-placed"
             })
@@ -134,8 +132,6 @@ final class PauseVerbs {
                 "Without a name it takes back a pause of all events; names that are held by themselves stay so. Executors wake those that waited."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace subscriptions resume billing",
                 "  tailrace subscriptions resume billing sales.order-placed"
             })

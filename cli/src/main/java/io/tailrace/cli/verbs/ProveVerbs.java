@@ -50,8 +50,6 @@ public final class ProveVerbs extends Verb.Group {
                 "Ends with 0 only if no row is missing, doubled, made up or out of the order of its key."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace prove engine --kills 200",
                 "  tailrace prove engine --kills 50 --fault postgres",
                 "  tailrace prove engine --kills 200 --seed 4711 -o json | jq .missing",
@@ -133,8 +131,6 @@ public final class ProveVerbs extends Verb.Group {
                 "point was hit (give it at least 5 kills; some more hit what was missed), rows died, were replayed and came late."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace prove router",
                 "  tailrace prove router --kills 50 --seed 4711 -o json | jq .orderViolations",
                 "  tailrace prove router --guarantee at-least-once       the control: can this test fail?"
@@ -193,8 +189,6 @@ public final class ProveVerbs extends Verb.Group {
                 "of everything to judge: each point was hit (give it at least 8 kills)."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace prove commands",
                 "  tailrace prove commands --kills 50 --seed 4711 -o json | jq .duplicated",
                 "  tailrace prove commands --guarantee at-least-once       the control: can this test fail?"

@@ -15,12 +15,14 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.decide.Route;
 import io.tailrace.router.decide.Routes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -48,8 +50,6 @@ public final class RoutesVerbs extends Verb.Group {
                 "The name is judged as the router judges it; --version is the event_version that the row states."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace routes explain sales.order-placed",
                 "  tailrace routes explain sales.order-placed --version 2 -o json"
             })
@@ -165,7 +165,7 @@ public final class RoutesVerbs extends Verb.Group {
         }
 
         private static String word(Enum<?> choice) {
-            return choice.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
+            return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
@@ -175,7 +175,7 @@ public final class RoutesVerbs extends Verb.Group {
                 "Warn about fields and headers of recent rows that look like secrets and have no path under redact.",
                 "Reads a sample of the raw topics; prints names, never values. Ends with 1 if there is anything to warn of."
             },
-            footer = {"", "Example:", "  tailrace routes lint --rows 10000"})
+            footer = {"  tailrace routes lint --rows 10000"})
     static final class LintVerb extends Verb.WithOutput {
 
         private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -190,24 +190,16 @@ public final class RoutesVerbs extends Verb.Group {
                 description = "Newest records to read of each raw topic (default: 1000).")
         private int rows;
 
+        private final Map<String, Integer> found = new TreeMap<>();
         private int read;
 
         @Override
         public Integer call() {
             TailraceConfig all = config.readReaching(Server.KAFKA);
-            Map<String, Integer> found = new TreeMap<>();
-            sample(
-                    all,
-                    all.topicNames().rawEvents(),
-                    "event",
-                    name -> all.redact().secrets().ofEvent(name),
-                    found);
-            sample(
-                    all,
-                    all.topicNames().rawCommands(),
-                    "command",
-                    name -> all.redact().secrets().ofCommand(name),
-                    found);
+
+            Secrets secrets = all.redact().secrets();
+            sample(all, all.topicNames().rawEvents(), "event", secrets::ofEvent);
+            sample(all, all.topicNames().rawCommands(), "command", secrets::ofCommand);
             List<Row> warnings = new ArrayList<>();
             found.forEach((where, count) -> {
                 String[] parts = where.split(" ", 3);
@@ -227,12 +219,7 @@ public final class RoutesVerbs extends Verb.Group {
             return warnings.isEmpty() ? Exit.DONE : Exit.FAILED;
         }
 
-        private void sample(
-                TailraceConfig all,
-                String topic,
-                String kind,
-                Function<String, SecretPaths> pathsOf,
-                Map<String, Integer> found) {
+        private void sample(TailraceConfig all, String topic, String kind, Function<String, SecretPaths> pathsOf) {
             TopicTail.read(all.kafka(), topic, Math.max(1, rows), PATIENCE, record -> {
                 Headers headers = KafkaHeaders.from(record.headers());
                 String name = headers.text(HeaderName.CE_TYPE).orElse("");

@@ -4,7 +4,6 @@ import io.tailrace.cli.config.SomeSourcesOption;
 import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.Lifetime;
 import io.tailrace.cli.runtime.PartName;
-import io.tailrace.cli.runtime.Reloading;
 import io.tailrace.cli.runtime.Service;
 import java.util.List;
 import java.util.Set;
@@ -20,8 +19,6 @@ import picocli.CommandLine.Parameters;
             "Handlers of commands are found by ServiceLoader in the jars that $TAILRACE_CLASSPATH names."
         },
         footer = {
-            "",
-            "Examples:",
             "  tailrace db migrate --config tailrace.yml    once, before the first run",
             "  tailrace run --config tailrace.yml           all parts in one process",
             "  tailrace run router --config tailrace.yml    one of them",
@@ -40,8 +37,7 @@ public final class RunVerb extends Verb {
         Set<PartName> names = PartName.named(parts);
         try (Lifetime lifetime = Lifetime.begin()) {
             HandlerJars handlers = names.contains(PartName.EXECUTOR) ? HandlerJars.onClassPath() : HandlerJars.NONE;
-            return new Service(config.read(), names, handlers, new Reloading(config.file(), config::reread))
-                    .run(lifetime, err(), () -> {});
+            return new Service(config.read(), names, handlers, config).run(lifetime, err(), () -> {});
         }
     }
 }

@@ -42,8 +42,6 @@ public final class SubscriptionsVerbs extends Verb.Group {
                 "These events are never handled. Restart all executors and routers without the subscription first."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace subscriptions forget billing --dry-run",
                 "  tailrace subscriptions forget billing --why 'replaced by invoicing'"
             })
@@ -88,8 +86,6 @@ public final class SubscriptionsVerbs extends Verb.Group {
                 "May be interrupted and repeated: an event is handled again only once in a round."
             },
             footer = {
-                "",
-                "Examples:",
                 "  tailrace subscriptions rerun billing --since 2030-01-01 --until 2030-01-02 --dry-run",
                 "  tailrace subscriptions rerun billing --since 36h"
             })

@@ -2,6 +2,7 @@ package io.tailrace.cli.verbs;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.Arrays;
@@ -75,18 +76,14 @@ final class SuspectNames {
     static Set<String> ofJson(byte[] json) {
         Set<String> found = new TreeSet<>();
         try (JsonParser parser = JSON.createParser(json)) {
-            JsonToken token = parser.nextToken();
-            while (token != null) {
-                String name = parser.currentName();
-                boolean isValue = token != JsonToken.FIELD_NAME
-                        && token != JsonToken.VALUE_NULL
-                        && token != JsonToken.END_OBJECT
-                        && token != JsonToken.END_ARRAY;
-                // Inside an array or object the name of the field that holds it has been judged already.
-                if (isValue && isNamedHere(parser, token) && name != null && isSuspect(name)) {
-                    found.add(path(parser, token));
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                // After the start of an object or array the parser is inside it already.
+                JsonStreamContext holder =
+                        token.isStructStart() ? parser.getParsingContext().getParent() : parser.getParsingContext();
+                boolean isValue = token.isStructStart() || (token.isScalarValue() && token != JsonToken.VALUE_NULL);
+                if (isValue && holder.inObject() && isSuspect(holder.getCurrentName())) {
+                    found.add(path(holder));
                 }
-                token = parser.nextToken();
             }
             return found;
         } catch (IOException notJson) {
@@ -94,21 +91,9 @@ final class SuspectNames {
         }
     }
 
-    private static boolean isNamedHere(JsonParser parser, JsonToken token) {
-        var context = holder(parser, token);
-        return context != null && context.inObject();
-    }
-
-    /** What holds the value; after the start of an object or array the parser is inside it already. */
-    private static com.fasterxml.jackson.core.@org.jspecify.annotations.Nullable JsonStreamContext holder(
-            JsonParser parser, JsonToken token) {
-        var context = parser.getParsingContext();
-        return token.isStructStart() ? context.getParent() : context;
-    }
-
-    private static String path(JsonParser parser, JsonToken token) {
+    private static String path(JsonStreamContext holder) {
         StringBuilder path = new StringBuilder();
-        for (var at = holder(parser, token); at != null && !at.inRoot(); at = at.getParent()) {
+        for (var at = holder; at != null && !at.inRoot(); at = at.getParent()) {
             String name = at.getCurrentName();
             String step = at.inArray() ? "[*]" : quotedIfNeeded(name == null ? "" : name);
             boolean joins = path.length() > 0 && path.charAt(0) != '[';
