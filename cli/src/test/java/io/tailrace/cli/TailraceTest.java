@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -172,6 +173,19 @@ class TailraceTest {
         assertThat(CommandLines.tailrace("dlq", "list", "--limit", "x").err())
                 .contains("--limit")
                 .hasLineCount(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "commands paused, commands held",
+        "subscriptions paused, subscriptions held",
+        "prove setups, prove houses",
+        "dlq list --channel events, dlq list --of events"
+    })
+    void anOlderNameIsAnAlias(String current, String older) {
+        CommandLine line = Tailrace.commandLine();
+        assertThat(line.parseArgs(older.split(" ")).asCommandLineList())
+                .isEqualTo(line.parseArgs(current.split(" ")).asCommandLineList());
     }
 
     @Test

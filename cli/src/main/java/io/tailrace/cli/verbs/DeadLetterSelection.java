@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 final class DeadLetterSelection {
 
     @Option(
-            names = "--of",
-            paramLabel = "<x>",
+            names = {"--channel", "--of"},
+            paramLabel = "<channel>",
             description = "events, commands and names of subscriptions, comma-separated (default: all).")
     private @Nullable String of;
 
@@ -55,7 +55,7 @@ final class DeadLetterSelection {
         List<String> wanted = of == null ? all : ConfigOption.items(of);
         for (String x : wanted) {
             if (!all.contains(x)) {
-                throw new UsageError("--of takes " + String.join(", ", all) + ", not '" + x + "'");
+                throw new UsageError("--channel takes " + String.join(", ", all) + ", not '" + x + "'");
             }
         }
         return wanted;
@@ -92,7 +92,7 @@ final class DeadLetterSelection {
         }
         if (of != null) {
             ConfigOption.items(of).stream().filter(x -> !mayBe(x)).findFirst().ifPresent(x -> {
-                throw new UsageError("--of takes events, commands and names of subscriptions, not '" + x + "'");
+                throw new UsageError("--channel takes events, commands and names of subscriptions, not '" + x + "'");
             });
         }
         Set<String> rows = new HashSet<>(ConfigOption.items(String.join(",", ids)));

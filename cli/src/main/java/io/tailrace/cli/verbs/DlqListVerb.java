@@ -30,7 +30,10 @@ import picocli.CommandLine.Option;
             "List dead letters, without their payloads.",
             "\"halts\": the key stops at this one, and so many newer rows wait until it is replayed, skipped or discarded."
         },
-        footer = {"  tailrace dlq list", "  tailrace dlq list --of events --reason no-route --name 'sales.*' -o json"})
+        footer = {
+            "  tailrace dlq list",
+            "  tailrace dlq list --channel events --reason no-route --name 'sales.*' -o json"
+        })
 final class DlqListVerb extends Verb.WithOutput {
 
     @Mixin
@@ -42,14 +45,14 @@ final class DlqListVerb extends Verb.WithOutput {
     @Option(
             names = "--after",
             paramLabel = "<mark>",
-            description = "The next page, as the one before said; with --of and the same --limit.")
+            description = "The next page, as the one before said; with --channel and the same --limit.")
     private @Nullable String after;
 
     @Override
     public Integer call() {
         var asked = selection.selection();
         if (after != null && !selection.isOfOne()) {
-            throw new UsageError("--after goes on with one kind: say which with --of");
+            throw new UsageError("--after goes on with one kind: say which with --channel");
         }
         TailraceConfig read = config.readReaching(Server.KAFKA);
         List<String> of = selection.of(read);
@@ -64,7 +67,7 @@ final class DlqListVerb extends Verb.WithOutput {
             Halts halts = deadLetters.halts(letters);
             page.heads().forEach(head -> listed.put(head, halts.at(head.letter())));
             tell(output, halts);
-            page.next().ifPresent(next -> more.add("--of %s --after %s".formatted(x, next)));
+            page.next().ifPresent(next -> more.add("--channel %s --after %s".formatted(x, next)));
         }
         boolean withLetterIds = output.isJson()
                 || listed.keySet().stream()

@@ -46,8 +46,8 @@ public final class DlqVerbs extends Verb.Group {
             },
             footer = {
                 "  tailrace dlq replay --reason no-route --dry-run",
-                "  tailrace dlq replay --of commands --name billing.charge-card",
-                "  tailrace dlq replay --of billing --reason retries-exhausted",
+                "  tailrace dlq replay --channel commands --name billing.charge-card",
+                "  tailrace dlq replay --channel billing --reason retries-exhausted",
                 "  tailrace dlq replay --all",
                 "",
                 "\"replayed\" says that the row is on its way again. How it ends is seen at its destination, in `tailrace commands show`,",

@@ -23,9 +23,10 @@ final class PauseVerbs {
     private PauseVerbs() {}
 
     @Command(
-            name = "held",
+            name = "paused",
+            aliases = "held",
             description = "List command names that do not run for now: paused, broken, or without a handler.",
-            footer = {"  tailrace commands held"})
+            footer = {"  tailrace commands paused"})
     static final class PausedCommands extends Verb.OnOneSource {
 
         @Override
@@ -81,10 +82,11 @@ final class PauseVerbs {
     }
 
     @Command(
-            name = "held",
+            name = "paused",
+            aliases = "held",
             description =
                     "List events of all subscriptions that are not handled for now: paused, broken, or without a handler. * is all events of one.",
-            footer = {"  tailrace subscriptions held"})
+            footer = {"  tailrace subscriptions paused"})
     static final class PausedEvents extends Verb.OnOneSource {
 
         @Override

@@ -232,18 +232,19 @@ public final class ProveVerbs extends Verb.Group {
     }
 
     @Command(
-            name = "houses",
+            name = "setups",
+            aliases = "houses",
             description =
                     "Run Tailrace on other server versions, with least rights, poolers and TLS. Needs a checkout.")
     static final class ProveSetups extends Verb {
 
-        @Parameters(paramLabel = "<house>", description = "Setups of docs/proof.md (default: all).")
+        @Parameters(paramLabel = "<setup>", description = "Setups of docs/proof.md (default: all).")
         private List<String> houses = List.of();
 
         @Override
         public Integer call() {
             throw new VerbFailed(
-                    ("this proof needs Maven to fetch its servers. In a checkout, run: ./tailrace prove houses "
+                    ("this proof needs Maven to fetch its servers. In a checkout, run: ./tailrace prove setups "
                                     + String.join(" ", houses))
                             .strip());
         }
