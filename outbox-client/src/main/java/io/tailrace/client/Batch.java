@@ -17,27 +17,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Sends many rows in few statements, as one array for each column. Used by one thread. */
+/** Writes rows in few statements: one row as plain parameters, several as one array for each column. Used by one thread. */
 final class Batch {
 
-    /**
-     * The rows of one statement, numbered by {@code n}. A statement has no other parameters.
-     * {@code number} is an event's version or a command's most attempts.
-     */
-    static final String ROWS = """
-            unnest(?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[],
-                    ?::bytea[])
-                WITH ORDINALITY AS r (id, name, number, key, payload, content_type, headers, instant, delay, dedup_key, on_duplicate,
-                    payload_binary, n),
+    /** A statement over the rows, in its forms for one row and for several. It returns one result for each row, in order. */
+    record Sql(String one, String many) {
+
+        /** {@code number} is an event's version or a command's most attempts. {@code n} numbers the rows. */
+        private static final String NAMES = """
+                AS r (id, name, number, key, payload, content_type, headers, instant, delay, dedup_key, on_duplicate, payload_binary, n),
                 (VALUES (?::text, ?::text, ?::text, ?::text, ?::text, ?::text))
                     AS o (tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)""";
+
+        private static final String ONE = "(VALUES (" + "?::text, ".repeat(11) + "?::bytea, 1)) " + NAMES;
+        private static final String MANY =
+                "unnest(" + "?::text[], ".repeat(11) + "?::bytea[]) WITH ORDINALITY " + NAMES;
+
+        /** @param format reads from {@code :rows}, sorts with {@code :order}, and has no JDBC parameters of its own */
+        static Sql of(String format, Object... arguments) {
+            return new Sql(
+                    format.replace(":rows", ONE).replace(":order", "").formatted(arguments),
+                    format.replace(":rows", MANY)
+                            .replace(":order", "ORDER BY n")
+                            .formatted(arguments));
+        }
+    }
 
     /** The columns that both tables have. */
     static final String COLUMNS = """
             ordering_key, payload, payload_binary, content_type, headers, tenant_id, user_id, user_roles, correlation_id, causation_id,
                 traceparent""";
 
-    /** The values of {@link #COLUMNS}, from {@link #ROWS}. */
+    /** The values of {@link #COLUMNS}. */
     static final String VALUES = """
             key, payload::json, payload_binary, content_type, json_object(headers::text[]), tenant_id, user_id, user_roles, correlation_id,
                 causation_id, traceparent""";
@@ -84,22 +95,25 @@ final class Batch {
                         payload.json(),
                         payload.contentType(),
                         arrayLiteral(content.headers()),
-                        runAt.instantText(),
+                        runAt.instant(),
                         runAt.delay(),
                         dedup == null ? null : dedup.key(),
                         dedup == null ? null : dedup.onDuplicate().text()),
                 payload.binary()));
     }
 
-    /** @param sql reads {@link #ROWS} and returns one result for each, in order */
-    <T> List<T> write(Connection connection, String sql, Origin origin, Reader<T> reader) throws SQLException {
-        Statements.requireTransaction(connection, standsAlone);
+    <T> List<T> write(Connection connection, Sql sql, Origin origin, Reader<T> reader) throws SQLException {
+        if (!standsAlone && connection.getAutoCommit()) {
+            throw new IllegalStateException(
+                    "the connection is in autocommit mode, so this row would commit apart from the change that justifies it;"
+                            + " call setAutoCommit(false) first, or standingAlone() on the row if nothing else justifies it");
+        }
         List<T> results = new ArrayList<>(rows.size());
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+        try (PreparedStatement statement = connection.prepareStatement(rows.size() == 1 ? sql.one() : sql.many())) {
             int from = 0;
             while (from < rows.size()) {
                 int to = endOfStatement(from);
-                bind(new Statements(statement), rows.subList(from, to)).origin(origin);
+                bind(statement, rows.subList(from, to), origin);
                 try (ResultSet result = statement.executeQuery()) {
                     while (result.next()) {
                         results.add(reader.read(result));
@@ -120,22 +134,31 @@ final class Batch {
         return to;
     }
 
-    private static Statements bind(Statements statement, List<Values> part) throws SQLException {
-        for (int column = 0; column < part.get(0).texts().size(); column++) {
-            @Nullable String[] texts = new String[part.size()];
-            for (int row = 0; row < texts.length; row++) {
-                texts[row] = part.get(row).texts().get(column);
+    private void bind(PreparedStatement statement, List<Values> part, Origin origin) throws SQLException {
+        byte[][] binaries = part.stream()
+                .map(row -> row.binary() == null ? null : row.binary().array())
+                .toArray(byte[][]::new);
+        int position = 0;
+        if (rows.size() == 1) {
+            for (String text : part.get(0).texts()) {
+                statement.setString(++position, text);
             }
-            statement.array("text", texts);
-        }
-        byte[][] binaries = new byte[part.size()][];
-        for (int row = 0; row < binaries.length; row++) {
-            Bytes binary = part.get(row).binary();
-            if (binary != null) {
-                binaries[row] = binary.array();
+            statement.setBytes(++position, binaries[0]);
+        } else {
+            while (position < part.get(0).texts().size()) {
+                int column = position;
+                Object[] texts =
+                        part.stream().map(row -> row.texts().get(column)).toArray(String[]::new);
+                statement.setArray(++position, statement.getConnection().createArrayOf("text", texts));
             }
+            statement.setArray(++position, statement.getConnection().createArrayOf("bytea", binaries));
         }
-        return statement.array("bytea", binaries);
+        statement.setString(++position, origin.tenantId());
+        statement.setString(++position, origin.userId());
+        statement.setString(++position, origin.userRoles());
+        statement.setString(++position, origin.correlationId());
+        statement.setString(++position, origin.causationId());
+        statement.setString(++position, origin.traceparent());
     }
 
     /** Names and values in turn, as a literal: the elements of an array cannot be arrays of different lengths. */

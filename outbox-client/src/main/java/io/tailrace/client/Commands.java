@@ -20,51 +20,30 @@ import org.jspecify.annotations.Nullable;
 public final class Commands {
 
     /** When: an instant, else a delay from now, else now. The database's clock, as it is the one that is asked later. */
-    private static final String WHEN = "coalesce(?::timestamptz, clock_timestamp() + ?::interval, now())";
+    private static final String WHEN = "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
 
     /**
      * One round trip, and no privilege beyond INSERT and EXECUTE: RETURNING would need SELECT.
      * Locks: the new row. Indexes: the exclusion constraint on id is written.
      */
     private static final String INSERT = """
-            WITH made (id) AS (SELECT coalesce(?::uuid, %1$s.new_id())), written AS (
-                INSERT INTO %2$s (id, command_name, run_at, max_attempts, ordering_key, payload, payload_binary, content_type,
-                        headers, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
-                    SELECT made.id, ?, %3$s, ?::integer, ?, ?::json, ?::bytea, ?, json_object(?::text[], ?::text[]),
-                        ?, ?, ?, ?, ?, ?
-                    FROM made)
-            SELECT id FROM made""";
-
-    /** The function says what it locks and waits for. */
-    private static final String SCHEDULE = """
-            SELECT scheduled, outcome FROM %1$s.schedule_command(id => ?::uuid, command_name => ?, run_at => %3$s,
-                max_attempts => ?::integer, ordering_key => ?, payload => ?::json, payload_binary => ?::bytea, content_type => ?,
-                headers => json_object(?::text[], ?::text[]), tenant_id => ?, user_id => ?, user_roles => ?,
-                correlation_id => ?, causation_id => ?, traceparent => ?, dedup_key => ?, on_duplicate => ?)""";
-
-    private static final String WHEN_EACH =
-            "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
-
-    private static final String INSERT_ALL = """
-            WITH made AS (SELECT coalesce(id::uuid, %1$s.new_id()) AS made_id, * FROM %3$s), written AS (
-                INSERT INTO %2$s (id, command_name, max_attempts, %4$s, run_at)
-                    SELECT made_id, name, number::integer, %5$s, %6$s FROM made ORDER BY n)
-            SELECT made_id, 'SCHEDULED' FROM made ORDER BY n""";
+            WITH made AS (SELECT coalesce(id::uuid, %s.new_id()) AS made_id, * FROM :rows), written AS (
+                INSERT INTO %s (id, command_name, max_attempts, %s, run_at)
+                SELECT made_id, name, number::integer, %s, %s FROM made :order)
+            SELECT made_id, 'SCHEDULED' FROM made :order""";
 
     /** PostgreSQL calls a volatile function of the select list in the order of ORDER BY. */
-    private static final String SCHEDULE_ALL = """
+    private static final String SCHEDULE = """
             WITH made AS (
                 SELECT n, %s.schedule_command(command_name => name, max_attempts => number::integer, dedup_key => dedup_key,
-                    on_duplicate => on_duplicate, run_at => %s, %s) AS result FROM %s ORDER BY n)
-            SELECT (result).scheduled, (result).outcome FROM made ORDER BY n""";
+                    on_duplicate => on_duplicate, run_at => %s, %s) AS result FROM :rows :order)
+            SELECT (result).scheduled, (result).outcome FROM made :order""";
 
     private record Scheduled(UUID id, String outcome) {}
 
     private final Origins origins;
-    private final String insertAll;
-    private final String scheduleAll;
-    private final String insert;
-    private final String schedule;
+    private final Batch.Sql insert;
+    private final Batch.Sql schedule;
     private final String cancel;
     private final String reschedule;
     private final String runNow;
@@ -72,13 +51,12 @@ public final class Commands {
     Commands(TableNames tables, Origins origins) {
         String schema = TableNames.quoted(tables.schema());
         this.origins = origins;
-        this.insert = INSERT.formatted(schema, tables.qualified(tables.internalCommand()), WHEN);
-        this.schedule = SCHEDULE.formatted(schema, "", WHEN);
-        this.insertAll = INSERT_ALL.formatted(
-                schema, tables.qualified(tables.internalCommand()), Batch.ROWS, Batch.COLUMNS, Batch.VALUES, WHEN_EACH);
-        this.scheduleAll = SCHEDULE_ALL.formatted(schema, WHEN_EACH, Batch.ARGUMENTS, Batch.ROWS);
+        this.insert = Batch.Sql.of(
+                INSERT, schema, tables.qualified(tables.internalCommand()), Batch.COLUMNS, Batch.VALUES, WHEN);
+        this.schedule = Batch.Sql.of(SCHEDULE, schema, WHEN, Batch.ARGUMENTS);
         this.cancel = "SELECT " + schema + ".cancel_command(?::uuid)";
-        this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + WHEN + ")";
+        this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + WHEN
+                + ") FROM (VALUES (?::text, ?::text)) AS r (instant, delay)";
         this.runNow = "SELECT " + schema + ".run_command_now(?::uuid)";
     }
 
@@ -92,7 +70,7 @@ public final class Commands {
      * @throws SQLException from the driver; 22P02 if the payload is not JSON, 23P01 if there is a command of this id
      */
     public UUID schedule(Connection connection, Command command) throws SQLException {
-        return schedule(connection, command, RunAt.ONCE);
+        return scheduleAll(connection, List.of(command)).get(0);
     }
 
     /**
@@ -101,7 +79,7 @@ public final class Commands {
      * @param runAt of the database's clock, years −4711 to 294276; {@link Instant#MAX} for never, until it is rescheduled
      */
     public UUID schedule(Connection connection, Command command, Instant runAt) throws SQLException {
-        return schedule(connection, command, RunAt.at(runAt));
+        return scheduleAll(connection, List.of(command), runAt).get(0);
     }
 
     /**
@@ -110,7 +88,7 @@ public final class Commands {
      * @param delay 0 to 36,525 days
      */
     public UUID schedule(Connection connection, Command command, Duration delay) throws SQLException {
-        return schedule(connection, command, RunAt.after(delay));
+        return scheduleAll(connection, List.of(command), delay).get(0);
     }
 
     /**
@@ -165,40 +143,13 @@ public final class Commands {
         return change(connection, runNow, id, null);
     }
 
-    private UUID schedule(Connection connection, Command command, RunAt runAt) throws SQLException {
-        Content content = command.content();
-        Statements.requireTransaction(connection, content.standsAlone());
-        Command.Dedup dedup = command.dedup();
-        try (PreparedStatement statement = connection.prepareStatement(dedup == null ? insert : schedule)) {
-            Statements filled = new Statements(statement)
-                    .object(content.id())
-                    .text(command.name().text())
-                    .object(runAt.instant())
-                    .text(runAt.delay())
-                    .number(command.maxAttempts())
-                    .content(content)
-                    .origin(origins.current());
-            if (dedup != null) {
-                filled.text(dedup.key()).text(dedup.onDuplicate().text());
-            }
-            try (ResultSet row = statement.executeQuery()) {
-                row.next();
-                UUID id = row.getObject(1, UUID.class);
-                if (dedup != null) {
-                    refuseDuplicate(dedup, id, row.getString(2));
-                }
-                return id;
-            }
-        }
-    }
-
     private List<UUID> write(Connection connection, List<Command> commands, List<RunAt> times) throws SQLException {
         Batch batch = new Batch();
         Iterator<RunAt> time = times.iterator();
         for (Command command : commands) {
             batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
         }
-        String sql = commands.stream().anyMatch(command -> command.dedup() != null) ? scheduleAll : insertAll;
+        Batch.Sql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
         List<Scheduled> results = batch.write(
                 connection,
                 sql,
@@ -207,25 +158,21 @@ public final class Commands {
         Iterator<Command> command = commands.iterator();
         for (Scheduled result : results) {
             Command.Dedup dedup = command.next().dedup();
-            if (dedup != null) {
-                refuseDuplicate(dedup, result.id(), result.outcome());
+            boolean running = result.outcome().equals("RUNNING");
+            if (dedup != null && (running || result.outcome().equals("REJECTED"))) {
+                throw new DuplicateCommandException(dedup.key(), result.id(), running);
             }
         }
         return results.stream().map(Scheduled::id).toList();
     }
 
-    private static void refuseDuplicate(Command.Dedup dedup, UUID pending, String outcome) {
-        if (outcome.equals("REJECTED") || outcome.equals("RUNNING")) {
-            throw new DuplicateCommandException(dedup.key(), pending, outcome.equals("RUNNING"));
-        }
-    }
-
     private static CommandChange change(Connection connection, String sql, UUID id, @Nullable RunAt runAt)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            Statements filled = new Statements(statement).object(id);
+            statement.setObject(1, id);
             if (runAt != null) {
-                filled.object(runAt.instant()).text(runAt.delay());
+                statement.setString(2, runAt.instant());
+                statement.setString(3, runAt.delay());
             }
             try (ResultSet row = statement.executeQuery()) {
                 row.next();

@@ -57,7 +57,7 @@ public final class Inbox {
                             + " commit apart; call setAutoCommit(false) first");
         }
         InboxOutcome outcome = InboxOutcome.of(call(connection, begin, subscription, eventId));
-        if (outcome.runs()) {
+        if (outcome == InboxOutcome.RAN) {
             work.run();
             call(connection, complete, subscription, eventId);
         }
@@ -67,7 +67,8 @@ public final class Inbox {
     private static String call(Connection connection, String sql, String subscription, UUID eventId)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            new Statements(statement).text(subscription).object(eventId);
+            statement.setString(1, subscription);
+            statement.setObject(2, eventId);
             try (ResultSet row = statement.executeQuery()) {
                 row.next();
                 return String.valueOf(row.getString(1));

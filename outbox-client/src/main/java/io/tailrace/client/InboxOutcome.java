@@ -11,10 +11,6 @@ public enum InboxOutcome {
     /** An executor of this subscription tried it, failed, and will try again or has given it up; nothing was run. */
     WAITING;
 
-    boolean runs() {
-        return this == RAN;
-    }
-
     static InboxOutcome of(String answer) {
         return switch (answer) {
             case "RUN" -> RAN;

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * When a command is to run: at an instant, or after a delay that the database's clock measures, or at once when both are null.
  * Microseconds, rounded up, so that nothing is early.
  *
- * @param instant with an offset, so that no session time zone matters
+ * @param instant as PostgreSQL reads it under any DateStyle and time zone
  * @param delay ISO 8601, such as {@code PT90S}
  */
-record RunAt(@Nullable OffsetDateTime instant, @Nullable String delay) {
+record RunAt(@Nullable String instant, @Nullable String delay) {
 
     static final RunAt ONCE = new RunAt(null, null);
 
@@ -37,25 +37,13 @@ record RunAt(@Nullable OffsetDateTime instant, @Nullable String delay) {
             .appendPattern("-MM-dd HH:mm:ss.SSSSSSx G")
             .toFormatter(Locale.US);
 
-    /** The instant as PostgreSQL reads it under any DateStyle. */
-    @Nullable
-    String instantText() {
-        if (instant == null) {
-            return null;
-        }
-        if (instant.equals(OffsetDateTime.MAX)) {
-            return "infinity";
-        }
-        return instant.equals(OffsetDateTime.MIN) ? "-infinity" : TIMESTAMP.format(instant);
-    }
-
     /** {@link Instant#MAX} and {@link Instant#MIN} stand for the infinities. */
     static RunAt at(Instant instant) {
         if (instant.equals(Instant.MAX)) {
-            return new RunAt(OffsetDateTime.MAX, null);
+            return new RunAt("infinity", null);
         }
         if (instant.equals(Instant.MIN)) {
-            return new RunAt(OffsetDateTime.MIN, null);
+            return new RunAt("-infinity", null);
         }
         if (instant.isBefore(EARLIEST) || instant.isAfter(LATEST)) {
             throw new IllegalArgumentException("run_at %s is not between %s and %s; Instant.MAX stands for never"
@@ -63,7 +51,7 @@ record RunAt(@Nullable OffsetDateTime instant, @Nullable String delay) {
         }
         Instant micros = instant.truncatedTo(ChronoUnit.MICROS);
         Instant rounded = micros.equals(instant) ? micros : micros.plus(1, ChronoUnit.MICROS);
-        return new RunAt(rounded.atOffset(ZoneOffset.UTC), null);
+        return new RunAt(TIMESTAMP.format(rounded.atOffset(ZoneOffset.UTC)), null);
     }
 
     static RunAt after(Duration delay) {

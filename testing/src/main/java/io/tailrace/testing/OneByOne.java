@@ -20,7 +20,6 @@ import io.tailrace.executor.run.SingleRun;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -93,18 +92,12 @@ final class OneByOne {
         SingleRun.Ran ran = claimed(single, request(row), setting == null ? null : Duration.between(now, setting));
         single.stamp(connection, ran);
         rows.move(connection, row.id(), ahead);
-        endRun();
+        // The test's transaction continues after the run, and may cancel or schedule the command.
+        Rows.set(connection, "tailrace.running_command", "");
         // Those of the claim and of the handler stand within it: they must not pile up in the transaction of a test.
         connection.releaseSavepoint(whole);
         verdict = ran.claim().verdict();
         return verdict == Verdict.RUN ? Optional.of(result(row, ran)) : Optional.empty();
-    }
-
-    /** Outside of a test the mark of a run ends with its transaction; this one goes on, and the test may cancel or schedule the command. */
-    private void endRun() throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("SELECT pg_catalog.set_config('tailrace.running_command', '', true)");
-        }
     }
 
     private SingleRun.Ran claimed(SingleRun single, ClaimRequest request, @Nullable Duration sqlAhead)

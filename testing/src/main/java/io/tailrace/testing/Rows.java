@@ -27,53 +27,30 @@ final class Rows {
             "ordering_key, payload::text, payload_binary, content_type, headers::text, tenant_id, user_id, user_roles,"
                     + " correlation_id, causation_id, traceparent";
 
-    private static final String COMMANDS = "SELECT id, command_name, " + CARRIED
-            + ", run_at, dedup_key, status, attempts, last_error FROM %s ORDER BY created_at, id";
+    private static final String DUE_COLUMNS =
+            "id, command_name, ordering_key, turn, attempts, place, greatest(run_at, not_before) AS due_at";
 
-    private static final String EVENTS =
-            "SELECT id, event_name, " + CARRIED + ", event_version FROM %s ORDER BY occurred_at, id";
-
-    /**
-     * In the order in which they became due; those of one instant in the order in which they were inserted. What is held by its name, or has a
-     * name that is, waits for somebody else.
-     */
+    /** Due commands whose name is not paused, by due time and then by insert time. */
     private static final String DUE = """
-            SELECT c.id, c.command_name, c.ordering_key, c.turn, c.attempts, c.place, greatest(c.run_at, c.not_before) FROM %1$s c
-            WHERE c.status = 'PENDING' AND c.hold IS NULL AND greatest(c.run_at, c.not_before) <= coalesce(?, pg_catalog.clock_timestamp())
-                AND NOT EXISTS (SELECT FROM %2$s p WHERE p.name = c.command_name)
-            ORDER BY greatest(c.run_at, c.not_before), c.created_at, c.id""";
+            SELECT %s FROM %s c
+            WHERE status = 'PENDING' AND hold IS NULL AND greatest(run_at, not_before) <= coalesce(?, pg_catalog.clock_timestamp())
+                AND NOT EXISTS (SELECT FROM %s p WHERE p.name = c.command_name)
+            ORDER BY due_at, created_at, id""";
 
-    private static final String ONE = """
-            SELECT c.id, c.command_name, c.ordering_key, c.turn, c.attempts, c.place, greatest(c.run_at, c.not_before) FROM %1$s c
-            WHERE c.id = ?""";
+    private static final String MOVE = """
+            UPDATE %s SET run_at = run_at + ? * interval '1 microsecond', not_before = not_before + ? * interval '1 microsecond'
+            WHERE id = ? RETURNING id""";
 
-    private static final String LAST_PLACE = "SELECT max(place) FROM %1$s";
-
-    private static final String NOW = "SELECT pg_catalog.clock_timestamp()";
-
-    private static final String MOVE =
-            "UPDATE %1$s SET run_at = run_at + ? * interval '1 microsecond', not_before = not_before + ? * interval '1 microsecond'"
-                    + " WHERE id = ?";
-
-    private static final String AGAIN = "SELECT not_before FROM %1$s WHERE id = ?";
-
+    private final TableNames names;
     private final String commands;
-    private final String events;
-    private final String due;
-    private final String one;
-    private final String lastPlace;
-    private final String move;
-    private final String again;
 
     Rows(TableNames names) {
-        String table = names.qualified(names.internalCommand());
-        this.commands = COMMANDS.formatted(table);
-        this.events = EVENTS.formatted(names.qualified(names.outbox()));
-        this.due = DUE.formatted(table, names.qualified("pause"));
-        this.one = ONE.formatted(table);
-        this.lastPlace = LAST_PLACE.formatted(table);
-        this.move = MOVE.formatted(table);
-        this.again = AGAIN.formatted(table);
+        this.names = names;
+        this.commands = names.qualified(names.internalCommand());
+    }
+
+    interface Reader<T> {
+        T read(ResultSet row) throws SQLException;
     }
 
     /**
@@ -91,121 +68,109 @@ final class Rows {
             Instant at) {}
 
     List<ScheduledCommand> commands(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(commands);
-                ResultSet rows = select.executeQuery()) {
-            List<ScheduledCommand> all = new ArrayList<>();
-            while (rows.next()) {
-                all.add(new ScheduledCommand(
-                        rows.getObject("id", UUID.class),
-                        rows.getString("command_name"),
-                        Optional.ofNullable(rows.getString("ordering_key")),
-                        instant(rows, "run_at"),
-                        origin(rows),
-                        Optional.ofNullable(rows.getString("dedup_key")),
-                        new ScheduledCommand.State(
-                                rows.getString("status"),
-                                rows.getInt("attempts"),
-                                Optional.ofNullable(rows.getString("last_error"))),
-                        carried(rows)));
-            }
-            return all;
-        }
+        String sql =
+                "SELECT id, command_name, %s, run_at, dedup_key, status, attempts, last_error FROM %s ORDER BY created_at, id";
+        return list(connection, sql.formatted(CARRIED, commands), Rows::command);
     }
 
     List<PublishedEvent> events(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(events);
-                ResultSet rows = select.executeQuery()) {
-            List<PublishedEvent> all = new ArrayList<>();
-            while (rows.next()) {
-                int stated = rows.getInt("event_version");
-                OptionalInt version = rows.wasNull() ? OptionalInt.empty() : OptionalInt.of(stated);
-                all.add(new PublishedEvent(
-                        rows.getObject("id", UUID.class),
-                        rows.getString("event_name"),
-                        version,
-                        Optional.ofNullable(rows.getString("ordering_key")),
-                        origin(rows),
-                        carried(rows)));
-            }
-            return all;
-        }
+        String sql = "SELECT id, event_name, %s, event_version FROM %s ORDER BY occurred_at, id";
+        return list(connection, sql.formatted(CARRIED, names.qualified(names.outbox())), Rows::event);
     }
 
     /** @param by an instant; null for now, by the clock of the database */
     List<Due> due(Connection connection, @Nullable Instant by) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(due)) {
-            select.setObject(
-                    1, by == null ? null : by.atOffset(ZoneOffset.UTC), java.sql.Types.TIMESTAMP_WITH_TIMEZONE);
-            return dueOf(select);
-        }
+        String sql = DUE.formatted(DUE_COLUMNS, commands, names.qualified("pause"));
+        return list(connection, sql, Rows::dueOf, by == null ? null : by.atOffset(ZoneOffset.UTC));
     }
 
     Optional<Due> one(Connection connection, UUID id) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(one)) {
-            select.setObject(1, id);
-            return dueOf(select).stream().findFirst();
-        }
+        String sql = "SELECT " + DUE_COLUMNS + " FROM " + commands + " WHERE id = ?";
+        return list(connection, sql, Rows::dueOf, id).stream().findFirst();
     }
 
-    private static List<Due> dueOf(PreparedStatement select) throws SQLException {
-        try (ResultSet rows = select.executeQuery()) {
-            List<Due> all = new ArrayList<>();
-            while (rows.next()) {
-                long packed = rows.getLong("place");
-                Place place = rows.wasNull() ? null : Place.unpacked(packed);
-                all.add(new Due(
-                        rows.getObject("id", UUID.class),
-                        rows.getString("command_name"),
-                        rows.getString("ordering_key"),
-                        rows.getInt("turn"),
-                        rows.getInt("attempts"),
-                        place,
-                        instant(rows, "greatest")));
-            }
-            return all;
-        }
-    }
-
-    /** That of no row yet. */
+    /** The first place after those of all rows. */
     Place nextPlace(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(lastPlace);
-                ResultSet row = select.executeQuery()) {
-            row.next();
-            long last = row.getLong(1);
-            return Place.unpacked(row.wasNull() ? 0 : last + 1);
-        }
+        String sql = "SELECT coalesce(max(place) + 1, 0) FROM " + commands;
+        return list(connection, sql, row -> Place.unpacked(row.getLong(1))).get(0);
     }
 
-    /** The true one, of the database. */
+    /** The real time of the database. */
     Instant now(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(NOW);
-                ResultSet row = select.executeQuery()) {
-            row.next();
-            return instant(row, "clock_timestamp");
-        }
+        return list(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> instant(row, "now"))
+                .get(0);
     }
 
-    /** Moves when a command is due, and due again. */
+    /** Shifts the times at which a command and its retry are due. */
     void move(Connection connection, UUID id, Duration by) throws SQLException {
-        try (PreparedStatement update = connection.prepareStatement(move)) {
-            long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.EPOCH.plus(by));
-            update.setLong(1, micros);
-            update.setLong(2, micros);
-            update.setObject(3, id);
-            update.executeUpdate();
-        }
+        long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.EPOCH.plus(by));
+        list(connection, MOVE.formatted(commands), row -> true, micros, micros, id);
     }
 
-    /** When a command that waits is due again. */
+    /** When a waiting command is due again. */
     Optional<Instant> again(Connection connection, UUID id) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(again)) {
-            select.setObject(1, id);
-            try (ResultSet row = select.executeQuery()) {
-                return row.next() && row.getObject(1) != null
-                        ? Optional.of(instant(row, "not_before"))
-                        : Optional.empty();
+        String sql = "SELECT not_before FROM " + commands + " WHERE id = ? AND not_before IS NOT NULL";
+        return list(connection, sql, row -> instant(row, "not_before"), id).stream()
+                .findFirst();
+    }
+
+    /** Changes a setting until the transaction ends. */
+    static void set(Connection connection, String name, String value) throws SQLException {
+        list(connection, "SELECT pg_catalog.set_config(?, ?, true)", row -> true, name, value);
+    }
+
+    static <T> List<T> list(Connection connection, String sql, Reader<T> reader, @Nullable Object... parameters)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+                statement.setObject(i + 1, parameters[i]);
+            }
+            try (ResultSet rows = statement.executeQuery()) {
+                List<T> all = new ArrayList<>();
+                while (rows.next()) {
+                    all.add(reader.read(rows));
+                }
+                return all;
             }
         }
+    }
+
+    private static ScheduledCommand command(ResultSet row) throws SQLException {
+        return new ScheduledCommand(
+                row.getObject("id", UUID.class),
+                row.getString("command_name"),
+                Optional.ofNullable(row.getString("ordering_key")),
+                instant(row, "run_at"),
+                origin(row),
+                Optional.ofNullable(row.getString("dedup_key")),
+                new ScheduledCommand.State(
+                        row.getString("status"),
+                        row.getInt("attempts"),
+                        Optional.ofNullable(row.getString("last_error"))),
+                carried(row));
+    }
+
+    private static PublishedEvent event(ResultSet row) throws SQLException {
+        Integer version = row.getObject("event_version", Integer.class);
+        return new PublishedEvent(
+                row.getObject("id", UUID.class),
+                row.getString("event_name"),
+                version == null ? OptionalInt.empty() : OptionalInt.of(version),
+                Optional.ofNullable(row.getString("ordering_key")),
+                origin(row),
+                carried(row));
+    }
+
+    private static Due dueOf(ResultSet row) throws SQLException {
+        Long place = row.getObject("place", Long.class);
+        return new Due(
+                row.getObject("id", UUID.class),
+                row.getString("command_name"),
+                row.getString("ordering_key"),
+                row.getInt("turn"),
+                row.getInt("attempts"),
+                place == null ? null : Place.unpacked(place),
+                instant(row, "due_at"));
     }
 
     private static Instant instant(ResultSet row, String column) throws SQLException {

@@ -1,8 +1,6 @@
 package io.tailrace.testing;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -37,16 +35,10 @@ final class SqlClock {
 
     /** Makes the functions, where they are not yet. */
     static void install(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            try (ResultSet row = statement.executeQuery(
-                    "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL")) {
-                row.next();
-                if (row.getBoolean(1)) {
-                    return;
-                }
-            }
-            for (String sql : MAKE) {
-                statement.execute(sql);
+        String exists = "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL";
+        if (!Rows.list(connection, exists, row -> row.getBoolean(1)).get(0)) {
+            try (Statement statement = connection.createStatement()) {
+                statement.execute(String.join(";", MAKE));
             }
         }
     }
@@ -59,45 +51,23 @@ final class SqlClock {
     /** The session is so far ahead while this is done. */
     static <T, E extends Exception> T during(Connection connection, Duration ahead, Work<T, E> work)
             throws E, SQLException {
-        String before = set(connection, ahead);
+        String before = Rows.list(connection, "SHOW search_path", row -> row.getString(1))
+                .get(0);
+        Rows.set(connection, AHEAD, ahead.toString());
+        Rows.set(connection, "search_path", SCHEMA + ", pg_catalog" + (before.isBlank() ? "" : ", " + before));
         T result;
         try {
             result = work.run();
         } catch (Throwable thrown) {
             try {
-                restore(connection, before);
+                Rows.set(connection, "search_path", before);
             } catch (SQLException gone) {
                 // A transaction that is of no more use takes the setting with it.
                 thrown.addSuppressed(gone);
             }
             throw thrown;
         }
-        restore(connection, before);
+        Rows.set(connection, "search_path", before);
         return result;
-    }
-
-    /** Returns the search path as it was. */
-    private static String set(Connection connection, Duration ahead) throws SQLException {
-        String before;
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT current_setting('search_path')")) {
-            row.next();
-            before = row.getString(1);
-        }
-        config(connection, AHEAD, ahead.toString());
-        restore(connection, SCHEMA + ", pg_catalog" + (before.isBlank() ? "" : ", " + before));
-        return before;
-    }
-
-    private static void restore(Connection connection, String searchPath) throws SQLException {
-        config(connection, "search_path", searchPath);
-    }
-
-    private static void config(Connection connection, String name, String value) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT pg_catalog.set_config(?, ?, true)")) {
-            statement.setString(1, name);
-            statement.setString(2, value);
-            statement.execute();
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.tailrace.testing;
 
 import java.time.Clock;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 
@@ -34,33 +35,7 @@ final class TestClock extends Clock {
 
     @Override
     public Clock withZone(ZoneId zone) {
-        return new Zoned(this, zone);
-    }
-
-    /** The same time elsewhere. */
-    private static final class Zoned extends Clock {
-
-        private final Clock time;
-        private final ZoneId zone;
-
-        private Zoned(Clock time, ZoneId zone) {
-            this.time = time;
-            this.zone = zone;
-        }
-
-        @Override
-        public Instant instant() {
-            return time.instant();
-        }
-
-        @Override
-        public ZoneId getZone() {
-            return zone;
-        }
-
-        @Override
-        public Clock withZone(ZoneId other) {
-            return new Zoned(time, other);
-        }
+        InstantSource source = this::instant;
+        return source.withZone(zone);
     }
 }
