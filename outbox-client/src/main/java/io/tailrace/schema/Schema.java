@@ -99,6 +99,17 @@ public final class Schema {
         return PartitionedOutbox.make(connection, tables, ownership);
     }
 
+    /** Tells {@code emit} the size of the largest record that the raw topics accept, unless an engine has started and done so. */
+    public static void presetRecordLimit(Connection connection, TableNames tables, int bytes) throws SQLException {
+        Jdbc.run(connection, recordLimitScript(tables, bytes));
+    }
+
+    /** What {@link #presetRecordLimit} does, as plain SQL to run after that of {@link #script}. */
+    public static String recordLimitScript(TableNames tables, int bytes) {
+        return "\nUPDATE %s SET max_record_bytes = %s WHERE started_at IS NULL;\n"
+                .formatted(tables.qualified(TableNames.SOURCE), bytes);
+    }
+
     /** What {@link #partitionOutbox} does, as plain SQL to run after that of {@link #script}. */
     public static String partitionScript(TableNames tables, Ownership ownership) {
         return Script.transaction(PartitionedOutbox.sql(tables, ownership));

@@ -10,6 +10,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
@@ -90,6 +91,9 @@ public final class DbVerbs extends Verb.Group {
                         ownership,
                         schema.grants(),
                         line -> err.println(prefix + line));
+                if (schema.scope() == Scope.ALL) {
+                    Schema.presetRecordLimit(connection, one.source().tables(), recordLimit(one));
+                }
                 report.done().forEach(line -> out.println(prefix + line));
                 boolean partitioned = schema.partitionsOutbox()
                         && Schema.partitionOutbox(connection, one.source().tables(), ownership);
@@ -139,6 +143,9 @@ public final class DbVerbs extends Verb.Group {
             PrintWriter out = out();
             Ownership ownership = Ownership.of(read.namespace(), read.source().name());
             out.print(Schema.script(read.source().tables(), schema.scope(), ownership, schema.grants()));
+            if (schema.scope() == Scope.ALL) {
+                out.print(Schema.recordLimitScript(read.source().tables(), recordLimit(read)));
+            }
             if (schema.partitionsOutbox()) {
                 out.print(Schema.partitionScript(read.source().tables(), ownership));
             }
@@ -263,5 +270,9 @@ public final class DbVerbs extends Verb.Group {
             err.println("note: the engine's start is not checked: " + failure.getMessage());
             return List.of();
         }
+    }
+
+    private static int recordLimit(TailraceConfig config) {
+        return RawProducer.largestRecord(config.kafka(), config.topics().maxMessageBytes());
     }
 }

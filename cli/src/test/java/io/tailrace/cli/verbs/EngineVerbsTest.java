@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -77,6 +78,24 @@ class EngineVerbsTest {
         assertThat(verb(config, "engine", "recover", "--accept-gap").exit())
                 .as("nothing to accept")
                 .isEqualTo(Exit.REFUSED);
+    }
+
+    @Test
+    void emitKnowsTheTopicLimitBeforeTheFirstEngineStart(Stack stack) throws Exception {
+        Path config = Files.writeString(directory.resolve("tailrace.yml"), """
+                namespace: %s
+                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
+                kafka: {bootstrap-servers: "%s"}
+                topics: {max-message-bytes: 64KiB}
+                """.formatted(
+                        stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
+        assertThat(verb(config, "db", "migrate").exit()).isZero();
+
+        String emit = "SELECT tailrace.emit('a.b', 'k', to_json(repeat('x', %d)))";
+        stack.execute(emit.formatted(60_000));
+        assertThatThrownBy(() -> stack.execute(emit.formatted(70_000)))
+                .hasMessageContaining("topics.max-message-bytes");
+        assertThat(verb(config, "db", "script").out()).contains("max_record_bytes = 65536");
     }
 
     @ParameterizedTest
