@@ -34,7 +34,7 @@ final class Rows {
     private static final String DUE = """
             SELECT %s FROM %s c
             WHERE status = 'PENDING' AND hold IS NULL AND greatest(run_at, not_before) <= coalesce(?, pg_catalog.clock_timestamp())
-                AND NOT EXISTS (SELECT FROM %s p WHERE p.name = c.command_name)
+                AND NOT EXISTS (SELECT FROM %s p WHERE p.subscription = 'commands' AND p.name = c.command_name)
             ORDER BY due_at, created_at, id""";
 
     private static final String MOVE = """
