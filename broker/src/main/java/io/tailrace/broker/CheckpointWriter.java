@@ -1,5 +1,6 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -10,7 +11,6 @@ import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.utils.KafkaThread;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +20,7 @@ public final class CheckpointWriter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointWriter.class);
 
     /** Every start reads the checkpoints that compaction has not removed yet, so they are rare. */
-    private static final Duration INTERVAL = Duration.ofMinutes(10);
+    static final Duration INTERVAL = Duration.ofMinutes(10);
 
     private static final long STOP_TIMEOUT_MS = 5_000;
 
@@ -61,14 +61,14 @@ public final class CheckpointWriter implements AutoCloseable {
 
     /** Saves the groups after this process's members have stopped. Takes 5 s at most. */
     public static void afterStop(TailraceConfig config, List<OffsetCheckpoint> groups) {
-        Thread writer = KafkaThread.daemon("tailrace-offset-checkpoints", () -> {
+        Thread writer = Daemons.start("tailrace-offset-checkpoints", () -> {
             try {
                 save(config, groups);
             } catch (KafkaException | StartRefused failed) {
                 LOG.info("Offsets are not copied, the previous checkpoint stays: {}", failed.toString());
             }
         });
-        writer.start();
+
         try {
             writer.join(STOP_TIMEOUT_MS);
         } catch (InterruptedException interrupted) {

@@ -1,7 +1,9 @@
 package io.tailrace.broker;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.broker.store.UnusableState;
+import io.tailrace.contract.record.Bytes;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -32,7 +34,6 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
     public static final String TOPIC_TAG = "@";
 
     private static final int BITS = 7;
-    private static final int MASK = 0x7F;
 
     /** Of one number. */
     private static final int MOST_BYTES = 10;
@@ -66,24 +67,27 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
         String state = owned ? OWNED : FREE;
         // Three bytes are four characters; the first number is not known to be short before the list has been cut.
         int room = Math.max(0, (most - state.length()) / 4 * 3 - MOST_BYTES);
-        ByteBuffer list = ByteBuffer.allocate(room + MOST_BYTES);
+        ByteWriter list = new ByteWriter(MOST_BYTES);
+        int size = 0;
         long before = offset;
         long until = read;
         for (long each : unfinished) {
-            if (list.position() + bytesOf(each - before) > room) {
+            size += bytesOf(each - before);
+            if (size > room) {
                 until = each;
                 break;
             }
-            put(list, each - before);
+            list.varint(each - before);
             before = each;
         }
         if (until == offset || room == 0) {
             return state;
         }
-        ByteBuffer all = ByteBuffer.allocate(list.position() + MOST_BYTES);
-        put(all, until - offset);
-        all.put(list.flip());
-        return state + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes(all.flip()));
+        Bytes all = new ByteWriter(size + MOST_BYTES)
+                .varint(until - offset)
+                .raw(list.done())
+                .done();
+        return state + Base64.getUrlEncoder().withoutPadding().encodeToString(all.array());
     }
 
     /** What was found committed; total. */
@@ -93,54 +97,22 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
             return none(offset);
         }
         try {
-            byte[] decoded = Base64.getUrlDecoder()
-                    .decode(text.split(TOPIC_TAG, 2)[0]
-                            .substring(OWNED.length())
-                            .getBytes(StandardCharsets.US_ASCII));
-            List<Long> numbers = numbers(ByteBuffer.wrap(decoded), offset);
-            return numbers.isEmpty()
-                    ? none(offset).owned(owned)
-                    : new CommitNote(owned, offset, numbers.get(0), numbers.subList(1, numbers.size()));
-        } catch (IllegalArgumentException notOurs) {
+            String encoded = text.split(TOPIC_TAG, 2)[0].substring(OWNED.length());
+            ByteReader numbers = new ByteReader(Bytes.of(Base64.getUrlDecoder().decode(encoded)));
+            long read = numbers.isAtEnd() ? offset : offset + numbers.varint();
+            List<Long> unfinished = new ArrayList<>();
+            long at = offset;
+            while (!numbers.isAtEnd()) {
+                at += numbers.varint();
+                unfinished.add(at);
+            }
+            return new CommitNote(owned, offset, read, unfinished);
+        } catch (IllegalArgumentException | UnusableState notOurs) {
             return none(offset).owned(owned);
         }
     }
 
-    private static List<Long> numbers(ByteBuffer encoded, long offset) {
-        List<Long> numbers = new ArrayList<>();
-        long before = offset;
-        while (encoded.hasRemaining()) {
-            long value = 0;
-            for (int shift = 0, next = -1; next < 0; shift += BITS) {
-                if (!encoded.hasRemaining() || shift >= Long.SIZE) {
-                    throw new IllegalArgumentException("cut off");
-                }
-                next = encoded.get();
-                value |= (long) (next & MASK) << shift;
-            }
-            boolean first = numbers.isEmpty();
-            numbers.add((first ? offset : before) + value);
-            before = first ? offset : numbers.get(numbers.size() - 1);
-        }
-        return numbers;
-    }
-
     private static int bytesOf(long value) {
         return Math.max(1, (Long.SIZE - Long.numberOfLeadingZeros(value) + BITS - 1) / BITS);
-    }
-
-    private static void put(ByteBuffer out, long value) {
-        long rest = value;
-        while (rest > MASK) {
-            out.put((byte) (rest & MASK | ~MASK));
-            rest >>>= BITS;
-        }
-        out.put((byte) rest);
-    }
-
-    private static byte[] bytes(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        return bytes;
     }
 }

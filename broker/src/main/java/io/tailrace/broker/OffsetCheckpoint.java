@@ -1,6 +1,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,8 +80,15 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         if (!Ask.committed(admin, group).isEmpty()) {
             return;
         }
-        Map<TopicPartition, OffsetAndMetadata> offsets = parse(admin, stored().get(OFFSETS));
-        if (offsets.isEmpty() || (isRouter() && !new OffsetJournal(config).replay(admin, offsets))) {
+        Map<String, String> stored = stored();
+        Map<TopicPartition, OffsetAndMetadata> offsets = parse(admin, stored.get(OFFSETS));
+        if (offsets.isEmpty()) {
+            return;
+        }
+        boolean isSafe = isRouter()
+                ? new OffsetJournal(config).replay(admin, offsets)
+                : !Boolean.parseBoolean(stored.get(ACTIVE)) || rowsOutliveCheckpoints();
+        if (!isSafe) {
             return;
         }
         Map<TopicPartition, OffsetAndMetadata> ends = new HashMap<>();
@@ -148,6 +156,12 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         } catch (GroupIdNotFoundException absent) {
             return false;
         }
+    }
+
+    /** With a shorter retention, rows that finished after the checkpoint may be deleted already. */
+    private boolean rowsOutliveCheckpoints() {
+        Duration kept = config.retention().done();
+        return kept.isZero() || kept.compareTo(CheckpointWriter.INTERVAL.multipliedBy(6)) >= 0;
     }
 
     private boolean isRouter() {

@@ -1,10 +1,9 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.Daemons;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.common.utils.KafkaThread;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +17,7 @@ public final class PeriodicTask implements AutoCloseable {
 
     /** @param name of the task in the log and in the thread's name */
     public PeriodicTask(String name, Duration firstDelay, Duration interval, Runnable task) {
-        String thread = "tailrace-" + name.replace(' ', '-');
-        timer = Executors.newSingleThreadScheduledExecutor(work -> KafkaThread.daemon(thread, work));
+        timer = Daemons.timer("tailrace-" + name.replace(' ', '-'), 1);
         timer.scheduleWithFixedDelay(
                 () -> run(name, task), firstDelay.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }

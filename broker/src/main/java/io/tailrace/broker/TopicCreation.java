@@ -1,5 +1,6 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.Daemons;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -66,9 +67,7 @@ final class TopicCreation {
                     finish(topic, answer, result);
                 } else {
                     // The admin client's thread must not wait for its own answers.
-                    Thread thread = new Thread(() -> finish(topic, answer, result), "tailrace-topic-creation");
-                    thread.setDaemon(true);
-                    thread.start();
+                    Daemons.start("tailrace-topic-creation", () -> finish(topic, answer, result));
                 }
             });
         }

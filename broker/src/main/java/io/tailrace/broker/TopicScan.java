@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -48,6 +49,15 @@ public final class TopicScan implements AutoCloseable {
         return found.stream()
                 .map(info -> new TopicPartition(topic, info.partition()))
                 .toList();
+    }
+
+    boolean exists(TopicPartition partition) {
+        return partition.partition() < consumer.partitionsFor(partition.topic()).size();
+    }
+
+    /** Where the last read has ended. */
+    public long position(TopicPartition partition) {
+        return consumer.position(partition);
     }
 
     /** The first retained offsets. */
@@ -100,6 +110,6 @@ public final class TopicScan implements AutoCloseable {
 
     @Override
     public void close() {
-        consumer.close();
+        consumer.close(CloseOptions.timeout(Duration.ofSeconds(1)));
     }
 }

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.Secret;
@@ -242,6 +243,17 @@ class GroupBeginningTest {
         assertThat(checkpoint.needsFinishedRows(admin)).isTrue();
         standsAt(zero, 5);
         assertThat(checkpoint.needsFinishedRows(admin)).isFalse();
+    }
+
+    @Test
+    void aCheckpointThatMayBeOlderThanFinishedRowsIsNotRestored() {
+        ensure();
+        Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
+        Duration minute = Duration.ofMinutes(1);
+
+        new OffsetCheckpoint(config().with(new RetentionConfig(minute, minute, minute)), group).restore(admin);
+
+        assertThat(offsets()).isEmpty();
     }
 
     @Test

@@ -11,7 +11,7 @@ import io.tailrace.engine.log.DebeziumSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.postgres.Purpose;
 import io.tailrace.postgres.Sessions;
-import io.tailrace.router.topology.StateDirectory;
+import io.tailrace.router.topology.LocalState;
 import io.tailrace.router.topology.StreamsProperties;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -74,7 +74,7 @@ public final class StartChecks {
             }
         }
         if (parts.contains(PartName.ROUTER) && onThisMachine) {
-            run(() -> StateDirectory.check(config));
+            run(() -> LocalState.check(config));
         }
         if (parts.contains(PartName.EXECUTOR)) {
             if (onThisMachine) {

@@ -20,7 +20,7 @@ final class Assignment {
     /** What was read at once, oldest first, as far as some of it is not settled. For the thread of the intake. */
     private final Deque<Batch> batches = new ArrayDeque<>();
 
-    private boolean revoked;
+    private volatile boolean revoked;
     private int suspects;
     private boolean suspected;
 

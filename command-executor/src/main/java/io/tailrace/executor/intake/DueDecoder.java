@@ -9,22 +9,26 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
+import java.util.HashSet;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Reads what the router wrote of one source. Total: what makes no sense is a value that says why. */
+/** Decodes the due commands of one source. For the intake's thread. */
 final class DueDecoder implements RecordReader {
 
     /** Ids of transactions have 32 bits in the WAL. */
     private static final long LARGEST_XID = 0xFFFF_FFFFL;
 
-    static final String NO_KEY = "ce_partitionkey holds a NUL character, which no row's key does";
+    private static final Logger LOG = LoggerFactory.getLogger(DueDecoder.class);
+
+    /** Other sources that are logged once. */
+    private static final int MOST_FOREIGN = 100;
 
     /** A generation of the commands topic has 2^40 offsets in each partition; a place has room for 256 generations. */
     private static final int GENERATION_SHIFT = 40;
@@ -32,6 +36,7 @@ final class DueDecoder implements RecordReader {
     private final long firstPlace;
     private final String redelivery;
     private final String ownSource;
+    private final Set<String> foreign = new HashSet<>();
 
     /**
      * @param ownSource whose rows are run here
@@ -47,104 +52,53 @@ final class DueDecoder implements RecordReader {
         this.ownSource = ownSource;
     }
 
+    /** The executors of another source read the same topics in their own group. */
     @Override
-    public Decoded decode(ConsumerRecord<byte[], byte[]> read) {
+    public boolean wants(ConsumerRecord<byte[], byte[]> record) {
+        String source = RecordReader.text(record, HeaderName.CE_SOURCE);
+        if (source == null || source.equals(ownSource)) {
+            return true;
+        }
+        if (foreign.size() < MOST_FOREIGN && foreign.add(source)) {
+            LOG.info(
+                    "Commands of another source are passed over, they are for its own executors; said once: source={}",
+                    source);
+        }
+        return false;
+    }
+
+    @Override
+    public DueRecord decode(ConsumerRecord<byte[], byte[]> read) throws Unreadable {
         Headers headers = KafkaHeaders.from(read.headers());
         boolean released = read.topic().equals(redelivery)
                 || headers.text(HeaderName.FORWARDED_BY).isPresent();
-        Optional<String> source = headers.text(HeaderName.CE_SOURCE);
-        if (source.isEmpty()) {
-            return new Unreadable("it needs ce_source, the database whose row it is");
+        if (!headers.text(HeaderName.CE_SOURCE).equals(Optional.of(ownSource))) {
+            throw new Unreadable("it needs ce_source, the database whose row it is");
         }
-        if (!source.get().equals(ownSource)) {
-            return new Foreign(source.get());
-        }
-        UUID id = uuid(headers.text(HeaderName.CE_ID).orElse(""));
-        OptionalInt turn = headers.smallNumber(HeaderName.TURN);
-        Optional<Place> place = released ? headers.place(HeaderName.PLACE) : dueAt(headers, firstPlace + read.offset());
-        if (id == null || place.isEmpty()) {
-            return new Unreadable("it needs ce_id (a UUID) and " + (released ? "tailrace-place" : "tailrace-seq"));
-        }
-        if (released && turn.isEmpty()) {
-            return new Unreadable("a released row needs tailrace-turn");
-        }
-        String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse(null);
-        if (isNoKey(key)) {
-            return new Unreadable(NO_KEY);
-        }
+        UUID id = RecordReader.id(headers);
         OptionalLong xid = headers.number(HeaderName.XID);
         ClaimRequest row = new ClaimRequest(
                 id,
                 ownSource,
-                key,
-                place.get(),
-                turn.orElse(0),
+                RecordReader.orderingKey(headers),
+                released ? RecordReader.place(headers, HeaderName.PLACE) : dueAt(headers, firstPlace + read.offset()),
+                released
+                        ? RecordReader.turn(headers)
+                        : headers.smallNumber(HeaderName.TURN).orElse(0),
                 xid.isPresent() && xid.getAsLong() >= 0 && xid.getAsLong() <= LARGEST_XID ? xid : OptionalLong.empty(),
                 headers.kind().filter(kind -> kind == Kind.BURY).isPresent());
-        return new Due(new DueRecord(
+        return new DueRecord(
                 new TopicPartition(read.topic(), read.partition()),
                 read.offset(),
                 read.key() == null ? Bytes.utf8(id.toString()) : Bytes.of(read.key()),
                 read.value() == null ? null : Bytes.of(read.value()),
                 headers,
                 released,
-                row));
+                row);
     }
 
     /** The place of a command is the order in which it became due: the offset of this record behind all earlier generations, in the epoch of its raw topic. */
-    private static Optional<Place> dueAt(Headers headers, long offset) {
-        return headers.place(HeaderName.SEQ).map(seq -> new Place(seq.epoch(), offset));
-    }
-
-    /** PostgreSQL refuses such a text wherever it stands, so no row has this key, and a claim would be tried for ever. */
-    static boolean isNoKey(@Nullable String key) {
-        return key != null && key.indexOf('\0') >= 0;
-    }
-
-    static @Nullable UUID uuid(String text) {
-        try {
-            return UUID.fromString(text);
-        } catch (IllegalArgumentException notAnId) {
-            return null;
-        }
-    }
-
-    static Decoded due(DueRecord row) {
-        return new Due(row);
-    }
-
-    static Decoded unreadable(String problem) {
-        return new Unreadable(problem);
-    }
-
-    /** What was read. */
-    sealed interface Decoded {
-        /**
-         * Takes one of the three ways.
-         *
-         * @param foreign given the source whose row it is: an executor of that one reads the same topics
-         */
-        <T> T match(Function<DueRecord, T> due, Function<String, T> foreign, Function<String, T> unreadable);
-    }
-
-    private record Due(DueRecord row) implements Decoded {
-        @Override
-        public <T> T match(Function<DueRecord, T> due, Function<String, T> foreign, Function<String, T> unreadable) {
-            return due.apply(row);
-        }
-    }
-
-    private record Foreign(String source) implements Decoded {
-        @Override
-        public <T> T match(Function<DueRecord, T> due, Function<String, T> foreign, Function<String, T> unreadable) {
-            return foreign.apply(source);
-        }
-    }
-
-    private record Unreadable(String problem) implements Decoded {
-        @Override
-        public <T> T match(Function<DueRecord, T> due, Function<String, T> foreign, Function<String, T> unreadable) {
-            return unreadable.apply(problem);
-        }
+    private static Place dueAt(Headers headers, long offset) throws Unreadable {
+        return new Place(RecordReader.place(headers, HeaderName.SEQ).epoch(), offset);
     }
 }

@@ -15,14 +15,11 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.Raw;
 import io.tailrace.executor.claim.EventHeaders;
-import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,13 +53,13 @@ final class EventDecoder implements RecordReader {
 
     @Override
     public boolean wants(ConsumerRecord<byte[], byte[]> record) {
-        if (!ownSource.equals(text(record, HeaderName.CE_SOURCE))) {
+        if (!ownSource.equals(RecordReader.text(record, HeaderName.CE_SOURCE))) {
             return false;
         }
         if (record.topic().equals(redelivery)) {
             return true;
         }
-        String name = text(record, HeaderName.CE_TYPE);
+        String name = RecordReader.text(record, HeaderName.CE_TYPE);
         return name != null
                 && RowName.event(name)
                         .name()
@@ -71,45 +68,34 @@ final class EventDecoder implements RecordReader {
     }
 
     @Override
-    public DueDecoder.Decoded decode(ConsumerRecord<byte[], byte[]> read) {
-        Headers headers = KafkaHeaders.from(read.headers());
+    public DueRecord decode(ConsumerRecord<byte[], byte[]> read) throws Unreadable {
+        Headers headers = withPayloadSaid(KafkaHeaders.from(read.headers()), read.value() != null);
         boolean released = read.topic().equals(redelivery);
-        UUID id = DueDecoder.uuid(headers.text(HeaderName.CE_ID).orElse(""));
-        Optional<Place> seq = headers.place(HeaderName.SEQ);
-        Optional<Place> place = released ? headers.place(HeaderName.PLACE) : seq;
-        OptionalInt turn = headers.smallNumber(HeaderName.TURN);
-        if (id == null || place.isEmpty() || seq.isEmpty()) {
-            return DueDecoder.unreadable("it needs ce_id (a UUID), tailrace-seq"
-                    + (released ? " and tailrace-place" : ", which the router leaves on what it delivers"));
-        }
-        if (released && turn.isEmpty()) {
-            return DueDecoder.unreadable("a released row needs tailrace-turn");
-        }
-        String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse(null);
-        if (DueDecoder.isNoKey(key)) {
-            return DueDecoder.unreadable(DueDecoder.NO_KEY);
-        }
+        UUID id = RecordReader.id(headers);
+        Place seq = RecordReader.place(headers, HeaderName.SEQ);
+        String key = RecordReader.orderingKey(headers);
+        Bytes recordKey = Bytes.utf8(key == null ? id.toString() : key);
         Raw raw = new Raw(
-                KeyPartitions.of(Bytes.utf8(key == null ? id.toString() : key).array(), rawPartitions),
-                seq.get().offset(),
+                KeyPartitions.of(recordKey.array(), rawPartitions),
+                seq.offset(),
                 CommitTime.of(headers).orElse(read.timestamp()));
         ClaimRequest row = new ClaimRequest(
                 id,
                 ownSource,
                 key,
-                place.get(),
-                released ? turn.orElse(0) : 0,
+                released ? RecordReader.place(headers, HeaderName.PLACE) : seq,
+                released ? RecordReader.turn(headers) : 0,
                 OptionalLong.empty(),
                 headers.kind().filter(Kind.BURY::equals).isPresent(),
-                content(withPayloadSaid(headers, read.value() != null), read.value(), raw));
-        return DueDecoder.due(new DueRecord(
+                content(headers, read.value(), raw));
+        return new DueRecord(
                 new TopicPartition(read.topic(), read.partition()),
                 read.offset(),
-                Bytes.utf8(key == null ? id.toString() : key),
+                recordKey,
                 read.value() == null ? null : Bytes.of(read.value()),
-                withOrigin(withPayloadSaid(headers, read.value() != null), raw),
+                withOrigin(headers, raw),
                 released,
-                row));
+                row);
     }
 
     /** A routed record says nothing of its payload: there it is always whole. */
@@ -163,16 +149,11 @@ final class EventDecoder implements RecordReader {
     }
 
     private static OptionalInt statedVersion(ConsumerRecord<byte[], byte[]> record) {
-        String stated = text(record, HeaderName.CE_EVENTVERSION);
+        String stated = RecordReader.text(record, HeaderName.CE_EVENTVERSION);
         try {
             return stated == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(stated));
         } catch (NumberFormatException notANumber) {
             return OptionalInt.empty();
         }
-    }
-
-    private static @Nullable String text(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
-        Header header = record.headers().lastHeader(name.key());
-        return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);
     }
 }

@@ -4,6 +4,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -33,7 +33,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,21 +72,18 @@ public final class Intake implements AutoCloseable {
     /** A member that died is noticed after this, unless the configuration of Kafka's clients says otherwise. */
     private static final int SESSION_MILLIS = 10_000;
 
-    /** Sources that are told of once. */
-    private static final int MOST_FOREIGN = 100;
-
     private final TailraceConfig config;
     private final KeyQueues queues;
     private final ExecutorMetrics metrics;
     private final Feed feed;
-    private final Set<String> foreign = new HashSet<>();
+
     private final IntakeState state = new IntakeState();
     private final Partitions partitions;
     private final StartOffsets starts;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::run, "tailrace-executor-intake");
+    private final Thread thread = Daemons.thread("tailrace-executor-intake", this::run);
     private final FirstOffsets firstOffsets = new FirstOffsets();
-    private volatile boolean failed;
+
     private long nextCommit = System.nanoTime();
     private final Duration silence;
     private double heartbeats;
@@ -103,7 +99,6 @@ public final class Intake implements AutoCloseable {
         this.partitions = new Partitions(queues, metrics, LEAVE, starts);
         Duration threeMissed = heartbeat(config).multipliedBy(3);
         this.silence = threeMissed.compareTo(SILENCE) > 0 ? threeMissed : SILENCE;
-        this.thread.setDaemon(true);
     }
 
     /** What is read of commands; every partition must have an offset before {@link #start}. */
@@ -156,24 +151,21 @@ public final class Intake implements AutoCloseable {
     @Override
     public void close() {
         stopping.countDown();
-        boolean interrupted = false;
+
         try {
             thread.join(LEAVE.multipliedBy(3).toMillis());
         } catch (InterruptedException e) {
-            interrupted = true;
+            Thread.currentThread().interrupt();
         }
         if (thread.isAlive()) {
             LOG.warn(
                     "The intake did not leave its group in time; the broker will notice after its session has timed out");
         }
         state.become(State.STOPPED, "");
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private void run() {
-        while (!isStopping() && !failed) {
+        while (!isStopping()) {
             try {
                 KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings());
                 try {
@@ -195,8 +187,9 @@ public final class Intake implements AutoCloseable {
                 }
             } catch (InvalidOffsetException | StartRefused gone) {
                 // It was there when we joined: whoever starts us again is told what is gone and what to do.
-                failed = true;
+
                 state.become(State.FAILED, String.valueOf(gone.getMessage()));
+                return;
             } catch (KafkaException e) {
                 // Whatever it was, a new client begins anew from what was committed.
                 state.become(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
@@ -230,8 +223,6 @@ public final class Intake implements AutoCloseable {
         ConsumerRecords<byte[], byte[]> records;
         try {
             records = consumer.poll(POLL);
-        } catch (WakeupException woken) {
-            return;
         } catch (OffsetOutOfRangeException gone) {
             Map<TopicPartition, Long> passed = starts.passMarkers(consumer, gone);
             if (passed.isEmpty()) {
@@ -293,35 +284,27 @@ public final class Intake implements AutoCloseable {
                 assignment.watermark().passOver(record.offset());
                 continue;
             }
-            feed.reader()
-                    .decode(record)
-                    .match(
-                            row -> !assignment.watermark().offer(row.offset(), row.queueKey(), row.heapBytes())
-                                    || due.add(row),
-                            source -> passOver(assignment, record, source),
-                            problem -> unreadable(assignment, record, problem));
+            try {
+                DueRecord row = feed.reader().decode(record);
+                if (assignment.watermark().offer(row.offset(), row.queueKey(), row.heapBytes())) {
+                    due.add(row);
+                }
+            } catch (RecordReader.Unreadable problem) {
+                unreadable(assignment, record, problem);
+            }
         }
         queues.submit(assignment, due);
     }
 
-    private boolean unreadable(Assignment assignment, ConsumerRecord<byte[], byte[]> record, String problem) {
+    private void unreadable(Assignment assignment, ConsumerRecord<byte[], byte[]> record, Exception problem) {
         if (assignment.watermark().passOver(record.offset())) {
             LOG.error(
-                    "Not a row that is due, passed over: {}@{}: {}", assignment.partition(), record.offset(), problem);
+                    "Not a row that is due, passed over: {}@{}: {}",
+                    assignment.partition(),
+                    record.offset(),
+                    problem.getMessage());
             metrics.unreadable();
         }
-        return false;
-    }
-
-    /** The executors of each source have a group of their own, so whoever is to run this row reads it too. */
-    private boolean passOver(Assignment assignment, ConsumerRecord<byte[], byte[]> record, String source) {
-        if (foreign.size() < MOST_FOREIGN && foreign.add(source)) {
-            LOG.info(
-                    "Commands of another source are passed over, they are for its own executors; said once: source={}",
-                    source);
-        }
-        assignment.watermark().passOver(record.offset());
-        return true;
     }
 
     /** A full partition stands still, and all do while the database is down; the others flow. */
@@ -342,12 +325,8 @@ public final class Intake implements AutoCloseable {
             }
         }
         metrics.queued(open);
-        if (!stop.isEmpty()) {
-            consumer.pause(stop);
-        }
-        if (!go.isEmpty()) {
-            consumer.resume(go);
-        }
+        consumer.pause(stop);
+        consumer.resume(go);
     }
 
     private boolean isStopping() {

@@ -3,8 +3,7 @@ package io.tailrace.executor.intake;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -12,13 +11,12 @@ import org.jspecify.annotations.Nullable;
  * The rows of one key of a partition, oldest first. In line, with a worker, or parked: exactly one of the three for as long as it has rows. What
  * is for {@link KeyQueues} alone is called under its lock; what is for the worker takes it.
  */
-final class KeyQueue implements Work.Turn, Lines.Entry {
+final class KeyQueue implements Work.Turn {
 
     private final Id id;
-    private final ReentrantLock lock;
-    private final BooleanSupplier goesOn;
+    private final KeyQueues owner;
     private final ArrayDeque<Task> tasks = new ArrayDeque<>();
-    private @Nullable Task current;
+    private volatile @Nullable Task current;
 
     /** A key within a partition; for a row without a key the record itself. */
     record Id(Assignment assignment, Object row) {
@@ -28,16 +26,9 @@ final class KeyQueue implements Work.Turn, Lines.Entry {
         }
     }
 
-    /**
-     * Has no rows.
-     *
-     * @param lock over everything
-     * @param goesOn whether workers go on at all; asked under the lock
-     */
-    KeyQueue(Id id, ReentrantLock lock, BooleanSupplier goesOn) {
+    KeyQueue(Id id, KeyQueues owner) {
         this.id = id;
-        this.lock = lock;
-        this.goesOn = goesOn;
+        this.owner = owner;
     }
 
     Id id() {
@@ -70,46 +61,28 @@ final class KeyQueue implements Work.Turn, Lines.Entry {
         return current == null ? tasks.stream().filter(Task::isRemembered) : Stream.empty();
     }
 
-    @Override
-    public Assignment assignment() {
+    Assignment assignment() {
         return id.assignment();
     }
 
     @Override
     public Task head() {
-        lock.lock();
-        try {
-            Task head = current;
-            if (head == null) {
-                throw new IllegalStateException("no worker has this queue");
-            }
-            return head;
-        } finally {
-            lock.unlock();
-        }
+        return Objects.requireNonNull(current, "no worker has this queue");
     }
 
     @Override
     public List<Task> behind(int most) {
-        lock.lock();
-        try {
+        synchronized (owner) {
             if (id.assignment().isRevoked()) {
                 return List.of();
             }
             return tasks.stream().filter(task -> task != current).limit(most).toList();
-        } finally {
-            lock.unlock();
         }
     }
 
     @Override
     public boolean goesOn() {
-        lock.lock();
-        try {
-            return goesOn.getAsBoolean() && !id.assignment().isRevoked();
-        } finally {
-            lock.unlock();
-        }
+        return owner.goesOn(assignment());
     }
 
     /** Mostly the head alone, of a queue that may be long. */

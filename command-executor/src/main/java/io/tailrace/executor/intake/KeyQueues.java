@@ -1,5 +1,6 @@
 package io.tailrace.executor.intake;
 
+import io.tailrace.contract.Daemons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -7,11 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,16 +31,10 @@ public final class KeyQueues implements AutoCloseable {
     /** A row that kills its process does so soon; what is slow must not hold up a partition for ever. */
     private static final Duration SUSPICION = Duration.ofSeconds(10);
 
-    private final ReentrantLock lock = new ReentrantLock();
-
-    /** There is a queue to take. Whoever takes one and leaves another wakes the next worker, so that none is woken for nothing. */
-    private final Condition work = lock.newCondition();
-
-    private final Condition idle = lock.newCondition();
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
-    private final Lines<KeyQueue> lines = new Lines<>();
+    private final Lines lines = new Lines();
     private final List<Thread> workers = new ArrayList<>();
-    private final ScheduledThreadPoolExecutor timer;
+    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration suspicion;
     private @Nullable Work whatToDo;
     private int running;
@@ -60,11 +52,9 @@ public final class KeyQueues implements AutoCloseable {
 
     KeyQueues(int size, Duration suspicion) {
         this.suspicion = suspicion;
-        this.timer = new ScheduledThreadPoolExecutor(1, task -> daemon(task, "tailrace-executor-timer"));
-        this.timer.setRemoveOnCancelPolicy(true);
-        this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+
         for (int i = 1; i <= size; i++) {
-            workers.add(daemon(this::serve, "tailrace-executor-worker-" + i));
+            workers.add(Daemons.thread("tailrace-executor-worker-" + i, this::serve));
         }
     }
 
@@ -75,32 +65,24 @@ public final class KeyQueues implements AutoCloseable {
     }
 
     /** Queues what was read from one partition, in order. */
-    void submit(Assignment assignment, Collection<DueRecord> records) {
-        lock.lock();
-        try {
-            if (stopped || assignment.isRevoked()) {
-                return;
-            }
-            for (DueRecord record : records) {
-                add(new Task(record, assignment, this), false);
-            }
-            work.signal();
-        } finally {
-            lock.unlock();
+    synchronized void submit(Assignment assignment, Collection<DueRecord> records) {
+        if (!isServed(assignment)) {
+            return;
         }
+        for (DueRecord record : records) {
+            add(new Task(record, assignment, this), false);
+        }
+        notify();
     }
 
     /** Nothing of these partitions begins any more. What runs, runs to its end and settles its row; only its offset is lost. */
     void revoke(Collection<Assignment> assignments) {
         List<Task> remembered;
-        lock.lock();
-        try {
+        synchronized (this) {
             assignments.forEach(Assignment::revoke);
             remembered = remembered(queue -> queue.assignment().isRevoked());
             queues.values().removeIf(queue -> queue.assignment().isRevoked());
             lines.removeRevoked();
-        } finally {
-            lock.unlock();
         }
         forget(remembered);
     }
@@ -124,107 +106,57 @@ public final class KeyQueues implements AutoCloseable {
     }
 
     /** The last owner of a partition left without a word: one of as many rows as he ran at a time may be why. Before anything of it is queued. */
-    void suspect(Assignment assignment) {
-        lock.lock();
-        try {
-            assignment.suspects(workers.size());
-        } finally {
-            lock.unlock();
-        }
+    synchronized void suspect(Assignment assignment) {
+        assignment.suspects(workers.size());
     }
 
-    /** From the first of its suspects on, since those of other partitions may have been before it, each for as long as it takes. */
-    private void limitSuspicion(Assignment assignment) {
-        try {
-            timer.schedule(() -> trust(assignment), suspicion.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("Closing: nothing of {} runs", assignment.partition(), closing);
-        }
-    }
-
-    private void trust(Assignment assignment) {
-        lock.lock();
-        try {
-            assignment.suspects(0);
-            lines.trust(assignment);
-            work.signal();
-        } finally {
-            lock.unlock();
-        }
+    private synchronized void trust(Assignment assignment) {
+        assignment.suspects(0);
+        lines.trust(assignment);
+        notify();
     }
 
     /** Hands out nothing until {@link #release}: what the rows need is down. */
-    public void hold() {
-        lock.lock();
-        try {
-            held = true;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized void hold() {
+        held = true;
     }
 
     /** Goes on after {@link #hold}. */
-    public void release() {
-        lock.lock();
-        try {
-            held = false;
-            work.signal();
-        } finally {
-            lock.unlock();
-        }
+    public synchronized void release() {
+        held = false;
+        notify();
     }
 
     /** Whether nothing is handed out. */
-    public boolean isHeld() {
-        lock.lock();
-        try {
-            return held;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized boolean isHeld() {
+        return held;
     }
 
     /** Heads that are being worked on. */
-    public int running() {
-        lock.lock();
-        try {
-            return running;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized int running() {
+        return running;
     }
 
     /** Nothing begins any more; what waits in queues is forgotten, its offsets do not pass. Does not wait for what runs. */
     public void stop() {
         List<Task> remembered;
-        lock.lock();
-        try {
+        synchronized (this) {
             stopped = true;
             remembered = remembered(queue -> true);
             lines.clear();
             queues.clear();
-            work.signalAll();
-        } finally {
-            lock.unlock();
+            notifyAll();
         }
         forget(remembered);
     }
 
-    /** Waits until nothing runs any more; false if that takes longer. */
+    /** After {@link #stop}: waits until nothing runs any more; false if that takes longer. */
     public boolean awaitIdle(Duration atMost) throws InterruptedException {
-        long left = atMost.toNanos();
-        lock.lock();
-        try {
-            while (running > 0) {
-                if (left <= 0) {
-                    return false;
-                }
-                left = idle.awaitNanos(left);
-            }
-            return true;
-        } finally {
-            lock.unlock();
+        long deadline = System.nanoTime() + atMost.toNanos();
+        for (Thread worker : workers) {
+            TimeUnit.NANOSECONDS.timedJoin(worker, deadline - System.nanoTime());
         }
+        return running() == 0;
     }
 
     @Override
@@ -233,25 +165,11 @@ public final class KeyQueues implements AutoCloseable {
         timer.shutdownNow();
     }
 
-    void putBack(Task task) {
-        lock.lock();
-        try {
-            if (!stopped && !task.assignment().isRevoked()) {
-                // A task of its own: the old one may still be on its way out of the queue.
-                add(new Task(task.record(), task.assignment(), this), true);
-                work.signal();
-            }
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    boolean isRevoked(Assignment assignment) {
-        lock.lock();
-        try {
-            return assignment.isRevoked();
-        } finally {
-            lock.unlock();
+    synchronized void putBack(Task task) {
+        if (isServed(task.assignment())) {
+            // A task of its own: the old one may still be on its way out of the queue.
+            add(new Task(task.record(), task.assignment(), this), true);
+            notify();
         }
     }
 
@@ -259,7 +177,7 @@ public final class KeyQueues implements AutoCloseable {
         KeyQueue.Id id = KeyQueue.Id.of(task);
         KeyQueue queue = queues.get(id);
         if (queue == null) {
-            queue = new KeyQueue(id, lock, this::goesOn);
+            queue = new KeyQueue(id, this);
             queues.put(id, queue);
             lines.add(queue);
         }
@@ -270,12 +188,12 @@ public final class KeyQueues implements AutoCloseable {
         }
     }
 
-    private boolean goesOn() {
-        return !stopped && !held;
+    synchronized boolean goesOn(Assignment assignment) {
+        return !held && isServed(assignment);
     }
 
     private void serve() {
-        KeyQueue queue = next(null, null);
+        KeyQueue queue = take();
         while (queue != null) {
             Work.Outcome outcome;
             try {
@@ -292,69 +210,69 @@ public final class KeyQueues implements AutoCloseable {
         }
     }
 
-    /** Gives back a queue, if the worker has one, and takes the next: often the same, for which then nobody else is woken. */
-    private @Nullable KeyQueue next(@Nullable KeyQueue before, Work.@Nullable Outcome outcome) {
-        lock.lock();
-        try {
-            if (before != null && outcome != null) {
-                giveBack(before, outcome);
+    /** Gives back a queue and takes the next under one lock: often the same queue, so no other worker is woken. */
+    private @Nullable KeyQueue next(KeyQueue queue, Work.Outcome outcome) {
+        Task head = queue.head();
+        synchronized (this) {
+            queue.end(outcome.finished());
+            if (isServed(queue.assignment())) {
+                ended(queue, head);
+                requeue(queue, outcome.again().orElse(Duration.ZERO));
+                return take();
             }
-            KeyQueue queue = held ? null : lines.next();
-            while (!stopped && queue == null) {
-                work.awaitUninterruptibly();
-                queue = held ? null : lines.next();
-            }
-            if (stopped || queue == null) {
-                return null;
-            }
-            boolean suspect = lines.isSuspect(queue);
-            queue.begin().suspect(suspect);
-            if (suspect && queue.assignment().isFirstSuspect()) {
-                limitSuspicion(queue.assignment());
-            }
-            running++;
-            if (lines.hasNext()) {
-                work.signal();
-            }
-            return queue;
-        } finally {
-            lock.unlock();
         }
+        // Outside the lock, and while this worker still counts as running: what it needs is not closed meanwhile.
+        forget(queue.remembered().toList());
+        ended(queue, head);
+        return take();
     }
 
-    private void giveBack(KeyQueue queue, Work.Outcome outcome) {
-        Task head = queue.head();
-        queue.end(outcome.finished());
-        if (stopped || queue.assignment().isRevoked()) {
-            // Before we count as idle: nobody closes meanwhile what is needed for it.
-            unlocked(() -> forget(queue.remembered().toList()));
+    /** Waits for a queue; null after a stop. A worker that leaves another queue behind wakes the next worker. */
+    private synchronized @Nullable KeyQueue take() {
+        while (!stopped && (held || !lines.hasNext())) {
+            try {
+                wait();
+            } catch (InterruptedException late) {
+                LOG.trace("Interrupt for a handler that has ended", late);
+            }
         }
+        if (stopped) {
+            return null;
+        }
+        KeyQueue queue = Objects.requireNonNull(lines.next());
+        Assignment assignment = queue.assignment();
+        boolean suspect = lines.isSuspect(queue);
+        queue.begin().suspect(suspect);
+        if (suspect && assignment.isFirstSuspect()) {
+            // Counted from its first suspect, which may have waited for those of other partitions.
+            timer.schedule(() -> trust(assignment), suspicion.toMillis(), TimeUnit.MILLISECONDS);
+        }
+        running++;
+        if (lines.hasNext()) {
+            notify();
+        }
+        return queue;
+    }
+
+    private synchronized void ended(KeyQueue queue, Task head) {
         running--;
-        if (running == 0) {
-            idle.signalAll();
-        }
         if (lines.back(queue) && head.isCounted()) {
             count(queue.assignment());
         }
-        if (stopped || queue.assignment().isRevoked()) {
-            return;
-        }
+    }
+
+    private void requeue(KeyQueue queue, Duration wait) {
         if (queue.isEmpty()) {
             queues.remove(queue.id());
-        } else if (outcome.again().isPresent() && !outcome.again().get().isZero()) {
-            park(queue, outcome.again().get());
-        } else {
+        } else if (wait.isZero()) {
             lines.add(queue);
+        } else {
+            timer.schedule(() -> unpark(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
-    private void unlocked(Runnable action) {
-        lock.unlock();
-        try {
-            action.run();
-        } finally {
-            lock.lock();
-        }
+    private boolean isServed(Assignment assignment) {
+        return !stopped && !assignment.isRevoked();
     }
 
     /** One of its suspects did nothing. Not before it is back: who is trusted then may run beside nobody that is accused. */
@@ -366,29 +284,10 @@ public final class KeyQueues implements AutoCloseable {
         }
     }
 
-    private void park(KeyQueue queue, Duration wait) {
-        try {
-            timer.schedule(() -> unpark(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("Closing: {} does not come again", queue, closing);
+    private synchronized void unpark(KeyQueue queue) {
+        if (isServed(queue.assignment())) {
+            lines.add(queue);
+            notify();
         }
-    }
-
-    private void unpark(KeyQueue queue) {
-        lock.lock();
-        try {
-            if (!stopped && !queue.assignment().isRevoked()) {
-                lines.add(queue);
-                work.signal();
-            }
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 }

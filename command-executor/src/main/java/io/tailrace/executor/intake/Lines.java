@@ -9,30 +9,25 @@ import org.jspecify.annotations.Nullable;
  * What waits for a worker: one line for all, and one for what belongs to a partition whose last owner left without a word. Of the second, one
  * at a time is with a worker: so no two of them can be taken for the one that ended him. Guarded by the lock of {@link KeyQueues}.
  */
-final class Lines<E extends Lines.Entry> {
+final class Lines {
 
-    private final Deque<E> ready = new ArrayDeque<>();
-    private final Deque<E> suspects = new ArrayDeque<>();
-    private @Nullable E suspect;
+    private final Deque<KeyQueue> ready = new ArrayDeque<>();
+    private final Deque<KeyQueue> suspects = new ArrayDeque<>();
+    private @Nullable KeyQueue suspect;
     private @Nullable Assignment lastSuspected;
 
-    /** What stands in a line. */
-    interface Entry {
-        Assignment assignment();
-    }
-
-    void add(E entry) {
+    void add(KeyQueue entry) {
         (entry.assignment().suspects() > 0 ? suspects : ready).addLast(entry);
     }
 
     /** Takes the next one out of its line, if any may begin. */
     @Nullable
-    E next() {
+    KeyQueue next() {
         if (suspect != null || suspects.isEmpty()) {
             return ready.pollFirst();
         }
         // Of another partition than the last one, if there is any: none waits for all the rows of another.
-        E next = suspects.stream()
+        KeyQueue next = suspects.stream()
                 .filter(each -> each.assignment() != lastSuspected)
                 .findFirst()
                 .orElse(suspects.getFirst());
@@ -47,12 +42,12 @@ final class Lines<E extends Lines.Entry> {
         return !ready.isEmpty() || (suspect == null && !suspects.isEmpty());
     }
 
-    boolean isSuspect(E entry) {
+    boolean isSuspect(KeyQueue entry) {
         return suspect == entry;
     }
 
     /** The worker is done with it; whether it was the suspect. */
-    boolean back(E entry) {
+    boolean back(KeyQueue entry) {
         boolean was = isSuspect(entry);
         if (was) {
             suspect = null;
@@ -65,7 +60,7 @@ final class Lines<E extends Lines.Entry> {
         if (suspect != null && suspect.assignment() == assignment) {
             suspect = null;
         }
-        List<E> cleared = suspects.stream()
+        List<KeyQueue> cleared = suspects.stream()
                 .filter(each -> each.assignment() == assignment)
                 .toList();
         suspects.removeAll(cleared);

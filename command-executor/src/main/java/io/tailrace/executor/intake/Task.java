@@ -88,7 +88,7 @@ public final class Task {
 
     /** Whether its partition is another member's by now, as far as this one has heard. */
     public boolean isRevoked() {
-        return queues.isRevoked(assignment);
+        return assignment.isRevoked();
     }
 
     Assignment assignment() {

@@ -1,5 +1,6 @@
 package io.tailrace.executor.settle;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.executor.claim.RowTable;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -7,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -39,11 +39,7 @@ public final class Announcer implements AutoCloseable {
     public Announcer(DataSource pool, RowTable table) {
         this.pool = pool;
         this.table = table;
-        this.timer = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "tailrace-executor-announcer");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = Daemons.timer("tailrace-executor-announcer", 1);
         timer.scheduleWithFixedDelay(this::flush, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -50,7 +50,7 @@ public final class Answers {
      * @param trail of the failure; absent when it was put off without one
      */
     public static Answer waits(DueRecord due, @Nullable CommandRow row, Stamp stamp, @Nullable ErrorTrail trail) {
-        Headers.Builder headers = stamped(due, row, Kind.FAILED, stamp).put(HeaderName.WAIT, stamp.waitMillis());
+        Headers.Builder headers = stamped(due, Kind.FAILED, stamp).put(HeaderName.WAIT, stamp.waitMillis());
         putInstant(headers, HeaderName.NOT_BEFORE, stamp.notBeforeMillis());
         if (trail != null) {
             describe(headers, trail);
@@ -64,7 +64,7 @@ public final class Answers {
      * @param met the row it met, absent when that has gone since
      */
     public static Answer behind(DueRecord due, @Nullable CommandRow row, Stamp stamp, @Nullable UUID met) {
-        Headers.Builder headers = stamped(due, row, Kind.BEHIND, stamp);
+        Headers.Builder headers = stamped(due, Kind.BEHIND, stamp);
         if (met != null) {
             headers.put(HeaderName.BEHIND, met.toString());
         }
@@ -133,7 +133,7 @@ public final class Answers {
 
     /** The row was stamped dead. */
     public static Answer dead(DueRecord due, CommandRow row, Stamp stamp, Reason reason, ErrorTrail trail) {
-        Headers.Builder headers = stamped(due, row, Kind.DEAD, stamp).put(HeaderName.REASON, reason.text());
+        Headers.Builder headers = stamped(due, Kind.DEAD, stamp).put(HeaderName.REASON, reason.text());
         describe(headers, trail);
         if (due.row().bury()) {
             // It was given up before any handler saw it: who did that says where.
@@ -213,7 +213,7 @@ public final class Answers {
                 .orElse(Reason.RETRIES_EXHAUSTED);
     }
 
-    private static Headers.Builder stamped(DueRecord due, @Nullable CommandRow row, Kind kind, Stamp stamp) {
+    private static Headers.Builder stamped(DueRecord due, Kind kind, Stamp stamp) {
         Headers.Builder headers = fresh(due, kind)
                 .put(HeaderName.TURN, stamp.turn())
                 .put(HeaderName.PLACE, stamp.place().text())

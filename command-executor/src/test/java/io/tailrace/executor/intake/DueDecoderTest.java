@@ -86,6 +86,10 @@ class DueDecoderTest {
                 null,
                 KafkaHeaders.to(headers),
                 Optional.empty());
-        return decoder.decode(record).match(Optional::of, source -> Optional.empty(), problem -> Optional.empty());
+        try {
+            return Optional.of(decoder.decode(record));
+        } catch (RecordReader.Unreadable unreadable) {
+            return Optional.empty();
+        }
     }
 }

@@ -119,8 +119,11 @@ class EventDecoderTest {
     }
 
     private Optional<DueRecord> decode(String topic, Headers headers, @Nullable String value) {
-        return decoder.decode(record(topic, headers, value))
-                .match(Optional::of, source -> Optional.empty(), problem -> Optional.empty());
+        try {
+            return Optional.of(decoder.decode(record(topic, headers, value)));
+        } catch (RecordReader.Unreadable unreadable) {
+            return Optional.empty();
+        }
     }
 
     private static ConsumerRecord<byte[], byte[]> record(String topic, Headers headers, @Nullable String value) {

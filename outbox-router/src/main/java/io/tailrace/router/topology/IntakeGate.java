@@ -17,8 +17,7 @@ public final class IntakeGate {
 
     private final RouterMetrics metrics;
     private @Nullable KafkaStreams streams;
-    private String reason = "";
-    private volatile boolean shut;
+    private volatile String reason = "";
 
     public IntakeGate(RouterMetrics metrics) {
         this.metrics = metrics;
@@ -31,7 +30,7 @@ public final class IntakeGate {
 
     /** Whether no row is taken in. Asked with every poll. */
     boolean isShut() {
-        return shut;
+        return !reason.isEmpty();
     }
 
     /** Takes charge of a topology, before it is started. */
@@ -46,7 +45,7 @@ public final class IntakeGate {
     synchronized void shut(String why) {
         boolean wasOpen = reason.isEmpty();
         reason = why;
-        shut = true;
+
         if (!wasOpen) {
             return;
         }
@@ -63,7 +62,7 @@ public final class IntakeGate {
             return;
         }
         reason = "";
-        shut = false;
+
         LOG.info("Intake goes on");
         metrics.intakeStopped(false);
         if (streams != null) {

@@ -7,12 +7,14 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * router since then stand there as tombstones, and these are compacted away in time: a store that was left before that would bring rows
  * back that were delivered long ago. So one that is too old is deleted, and read anew from its changelog.
  */
-final class LocalState {
+public final class LocalState {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalState.class);
 
@@ -56,13 +58,32 @@ final class LocalState {
         } catch (IOException failed) {
             throw unwritable(all, failed);
         }
-        StateDirectory.check(config);
+        check(config);
         LocalState state = new LocalState(all.resolve(config.namespace().routerApplicationId()));
         state.look();
         return state;
     }
 
-    static StartRefused unwritable(Path directory, Exception failed) {
+    /**
+     * Writes and deletes a file in the directory of the stores, or in its nearest parent that exists.
+     *
+     * @throws StartRefused if that fails
+     */
+    public static void check(TailraceConfig config) {
+        Path all = config.router().stateDirectory().toAbsolutePath();
+        Path nearest = all.resolve(config.namespace().routerApplicationId());
+        while (!Files.exists(nearest, LinkOption.NOFOLLOW_LINKS)) {
+            nearest = Objects.requireNonNull(nearest.getParent());
+        }
+        try {
+            Files.delete(Files.createTempFile(nearest, "tailrace", ".probe"));
+        } catch (IOException failed) {
+            throw unwritable(all, failed);
+        }
+        loadLibrary();
+    }
+
+    private static StartRefused unwritable(Path directory, Exception failed) {
         return new StartRefused(
                 "router.state-directory %s cannot be written: %s. Give it to the user of this process, or name another"
                         .formatted(directory.toAbsolutePath(), failed));
@@ -96,7 +117,7 @@ final class LocalState {
         }
     }
 
-    static void loadLibrary() {
+    private static void loadLibrary() {
         try {
             RocksDB.loadLibrary();
         } catch (RuntimeException | LinkageError failed) {

@@ -69,42 +69,38 @@ final class StreamsSettings {
                 StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
         consumer(settings, config);
         producer(settings, config.topics().maxRequestBytes());
-        put(
-                settings,
+        settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG),
                 TRANSACTION_MILLIS + (int) router.commitInterval().toMillis());
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
         // Kafka Streams makes the changelogs: as every later start demands them.
         TopicSpec changelog = RouterTopology.changelogs(config).get(0);
         changelog
                 .settingsToCreate()
-                .forEach((setting, value) -> put(settings, StreamsConfig.topicPrefix(setting), value));
-        put(settings, StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONES_MILLIS);
+                .forEach((setting, value) -> settings.put(StreamsConfig.topicPrefix(setting), value));
+        settings.put(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONES_MILLIS);
         return settings;
     }
 
     private static void consumer(Properties settings, TailraceConfig config) {
-        put(settings, StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
+        settings.put(StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
         // Of the main consumer only: first offsets are committed by us, and one that is lost must not be made up.
-        put(settings, StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
-        put(
-                settings,
-                StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG),
-                Membership.instance(config));
-        put(settings, StreamsConfig.GROUP_PROTOCOL_CONFIG, "classic");
-        put(settings, StreamsConfig.mainConsumerPrefix(ConsumerConfig.METADATA_MAX_AGE_CONFIG), METADATA_MILLIS);
+        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
+        settings.put(
+                StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG), Membership.instance(config));
+        settings.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, "classic");
+        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.METADATA_MAX_AGE_CONFIG), METADATA_MILLIS);
     }
 
     private static void producer(Properties settings, int maxRequestBytes) {
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), MAX_BLOCK_MILLIS);
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_MILLIS);
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_MILLIS);
-        put(settings, StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), MAX_BLOCK_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
         // A record that does not fit there is refused like one that is too large.
-        put(
-                settings,
+        settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.BUFFER_MEMORY_CONFIG),
                 Math.max(LEAST_BUFFER_BYTES, 2L * maxRequestBytes));
     }
@@ -121,9 +117,5 @@ final class StreamsSettings {
             case EXACTLY_ONCE -> StreamsConfig.EXACTLY_ONCE_V2;
             case AT_LEAST_ONCE -> StreamsConfig.AT_LEAST_ONCE;
         };
-    }
-
-    private static void put(Properties settings, String key, Object value) {
-        settings.put(key, value);
     }
 }

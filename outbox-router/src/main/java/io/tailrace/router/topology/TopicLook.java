@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.Ask;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.router.decide.Destination;
 import io.tailrace.router.decide.Destination.State;
 import java.util.HashMap;
@@ -111,9 +112,8 @@ final class TopicLook {
     private Destination forbidden(String topic, String what, String operation) {
         return Destination.down(
                 State.FORBIDDEN,
-                ("this user may not %s it. Grant it: kafka-acls.sh --bootstrap-server %s --add --allow-principal"
-                                + " User:<of the router> --operation %s --topic %s")
-                        .formatted(what, bootstrapServers, operation, topic));
+                "this user may not %s it. %s"
+                        .formatted(what, KafkaErrors.grant(bootstrapServers, operation, "--topic " + topic)));
     }
 
     private static int number(Config config, String name, int otherwise) {
