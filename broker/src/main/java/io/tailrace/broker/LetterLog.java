@@ -63,7 +63,7 @@ public final class LetterLog<T> {
      */
     public static KafkaProducer<byte[], byte[]> writer(TailraceConfig config, String x) {
         int maxRequestBytes = config.topics().maxRequestBytes();
-        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        Map<String, Object> settings = KeyPartitions.producerSettings(config);
         settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId(x));
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxRequestBytes);

@@ -1,7 +1,13 @@
 package io.tailrace.operations;
 
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,4 +16,26 @@ import org.jspecify.annotations.Nullable;
  * @param headers without those of a delivery
  * @param payload absent when the event has none
  */
-public record StoredEvent(Headers headers, @Nullable Bytes payload) {}
+public record StoredEvent(Headers headers, @Nullable Bytes payload) {
+
+    /** Empty if the raw record lacks its payload, which was too large. */
+    public static Optional<StoredEvent> of(ConsumerRecord<byte[], byte[]> record) {
+        Headers headers = KafkaHeaders.from(record.headers());
+        Bytes payload = record.value() == null ? null : Bytes.of(record.value());
+        return headers.text(HeaderName.PAYLOAD).equals(Optional.of("omitted"))
+                ? Optional.empty()
+                : Optional.of(new StoredEvent(headers.withoutDelivery(), payload));
+    }
+
+    /** The payload and the own headers of an outbox row; empty if the headers cannot be read. */
+    public static Optional<StoredEvent> of(ResultSet row) throws SQLException {
+        String json = row.getString("payload");
+        byte[] binary = row.getBytes("payload_binary");
+        Bytes payload = json != null ? Bytes.utf8(json) : binary == null ? null : Bytes.of(binary);
+        return StoredHeaders.read(row.getString("headers")).map(headers -> new StoredEvent(headers, payload));
+    }
+
+    public int payloadBytes() {
+        return payload == null ? 0 : payload.length();
+    }
+}

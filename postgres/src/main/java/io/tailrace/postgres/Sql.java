@@ -8,11 +8,12 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,16 @@ public final class Sql {
         return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
     }
 
+    /** The rows by their first column. */
+    public static <K, T> Map<K, T> map(
+            Connection connection, String sql, Class<K> key, RowMapper<T> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        Map<K, T> all = new HashMap<>();
+        list(connection, sql, row -> Map.entry(row.getObject(1, key), mapper.map(row)), parameters)
+                .forEach(row -> all.put(row.getKey(), row.getValue()));
+        return all;
+    }
+
     /** For a query that always returns a row. */
     public static <T> T one(Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
             throws SQLException {
@@ -78,11 +89,16 @@ public final class Sql {
         return value == null ? NULL_TEXT : value;
     }
 
+    /** Gives the array element for an item. */
+    public interface Element<T> {
+        @Nullable
+        Object of(T item);
+    }
+
     /** An array parameter with one element for each item. */
-    public static <T> Array array(
-            Connection connection, String type, Collection<T> items, Function<T, ? extends @Nullable Object> element)
+    public static <T> Array array(Connection connection, String type, Collection<T> items, Element<T> element)
             throws SQLException {
-        return connection.createArrayOf(type, items.stream().map(element).toArray());
+        return connection.createArrayOf(type, items.stream().map(element::of).toArray());
     }
 
     public static @Nullable Long nullableLong(ResultSet row, String column) throws SQLException {

@@ -232,7 +232,7 @@ class RoutesUnderWayTest {
     }
 
     private static Replay.Report skip(UUID row, boolean dryRun) {
-        return pipeline.deadLetters().skip(Set.of(row.toString()), order(dryRun));
+        return pipeline.deadLetters().skip(Topics.EVENTS, Set.of(row.toString()), order(dryRun));
     }
 
     private static Replay.Report replay(UUID row) {

@@ -9,7 +9,6 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetters;
-import io.tailrace.operations.deadletter.DeadLetters.Head;
 import io.tailrace.operations.deadletter.DeadLetters.Page;
 import io.tailrace.operations.deadletter.Halt;
 import io.tailrace.operations.deadletter.Halts;
@@ -58,23 +57,22 @@ final class DlqListVerb extends Verb.WithOutput {
         List<String> of = selection.of(read);
         var selected = asked.ofSources(config.limitedTo(read));
         DeadLetters deadLetters = new DeadLetters(read);
-        Map<Head, Optional<Halt>> listed = new LinkedHashMap<>();
+        Map<DeadLetter, Optional<Halt>> listed = new LinkedHashMap<>();
         List<String> more = new ArrayList<>();
         for (String x : of) {
             Page page = UsageError.ifInvalid(() -> deadLetters.page(
                     x, selected.limitedTo(Integer.MAX_VALUE), Optional.ofNullable(after), selected.limit()));
-            List<DeadLetter> letters = page.heads().stream().map(Head::letter).toList();
+            List<DeadLetter> letters = page.letters();
             Halts halts = deadLetters.halts(letters);
-            page.heads().forEach(head -> listed.put(head, halts.at(head.letter())));
+            letters.forEach(letter -> listed.put(letter, halts.at(letter)));
             tell(output, halts);
             page.next().ifPresent(next -> more.add("--channel %s --after %s".formatted(x, next)));
         }
         boolean withLetterIds = output.isJson()
-                || listed.keySet().stream()
-                        .map(Head::letter)
-                        .anyMatch(letter -> !letter.key().equals(letter.rowId()));
+                || listed.keySet().stream().anyMatch(letter -> !letter.key().equals(letter.rowId()));
+
         List<Row> rows = new ArrayList<>();
-        listed.forEach((head, halt) -> rows.add(row(head, halt, output.isJson(), withLetterIds)));
+        listed.forEach((letter, halt) -> rows.add(row(letter, halt, output.isJson(), withLetterIds)));
         output.list(rows, "no dead letters");
         more.forEach(next -> output.err().println("there are more: " + next));
         return Exit.DONE;
@@ -89,8 +87,8 @@ final class DlqListVerb extends Verb.WithOutput {
         }
     }
 
-    static Row row(Head head, Optional<Halt> halt, boolean whole, boolean withLetterId) {
-        DeadLetter letter = head.letter();
+    static Row row(DeadLetter letter, Optional<Halt> halt, boolean whole, boolean withLetterId) {
+
         Row row = new Row()
                 .with("of", letter.x())
                 .with("id", letter.rowId())
@@ -106,7 +104,7 @@ final class DlqListVerb extends Verb.WithOutput {
                     .with("replays", letter.replayCount())
                     .with("source", letter.source())
                     .with("place", letter.place().map(Object::toString))
-                    .with("payloadBytes", head.payloadBytes());
+                    .with("payloadBytes", letter.payloadBytes());
         }
         if (withLetterId) {
             row.with("letter", letter.letterId());

@@ -88,7 +88,7 @@ final class DlqShowVerb extends Verb.WithOutput {
 
     private Row row(DeadLetter letter, Optional<Halt> halt, SecretPaths secrets) {
         Headers headers = secrets.cut(letter.headers());
-        Row row = DlqListVerb.row(new DeadLetters.Head(letter, letter.value().length()), halt, true, true)
+        Row row = DlqListVerb.row(letter, halt, true, true)
                 .with("payload", letter.payload().name().toLowerCase(Locale.ROOT));
         if (output.isJson()) {
             row.with("headers", headers(headers));

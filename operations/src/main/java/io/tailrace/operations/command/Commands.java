@@ -10,14 +10,16 @@ import io.tailrace.operations.Database;
 import io.tailrace.operations.command.Command.Delivery;
 import io.tailrace.operations.command.Command.Status;
 import io.tailrace.operations.command.Command.Timing;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -56,7 +58,7 @@ public final class Commands {
                     WHERE w.ordering_key = c.ordering_key AND w.place < coalesce(c.place, 9223372036854775807) AND w.id <> c.id
                         AND w.place IS NOT NULL AND w.status IN ('PENDING', 'DEAD') AND (w.status = 'PENDING' OR w.halts)) THEN 'blocked'
                 ELSE 'due' END AS state
-                FROM %1$s c %2$s) AS states""";
+                FROM %1$s c WHERE command_name LIKE ?) AS states""";
 
     private static final String GIVE_UP = """
             WITH taken AS MATERIALIZED (SELECT c.id FROM %1$s c WHERE c.id = ? FOR UPDATE SKIP LOCKED),
@@ -124,87 +126,43 @@ public final class Commands {
 
     /** How many there are of each state, zeros included. Reads the whole table. */
     public Map<Status, Long> count(Optional<String> name) {
-        return database.call("counting commands", connection -> {
-            Map<Status, Long> counts = new EnumMap<>(Status.class);
-            for (Status status : Status.values()) {
-                counts.put(status, 0L);
-            }
-            String sql = "SELECT status, count(*) FROM " + table + where(name.isPresent() ? " command_name LIKE ?" : "")
-                    + " GROUP BY status";
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                if (name.isPresent()) {
-                    statement.setString(1, like(name.get()));
-                }
-                try (ResultSet rows = statement.executeQuery()) {
-                    while (rows.next()) {
-                        counts.put(Status.valueOf(rows.getString(1)), rows.getLong(2));
-                    }
-                }
-            }
-            return counts;
-        });
+        Map<Status, Long> counts = new EnumMap<>(Status.class);
+        EnumSet.allOf(Status.class).forEach(status -> counts.put(status, 0L));
+        String sql = "SELECT status, count(*) FROM " + table + " WHERE command_name LIKE ? GROUP BY status";
+        database.list("counting commands", sql, row -> Map.entry(row.getString(1), row.getLong(2)), like(name))
+                .forEach(count -> counts.put(Status.valueOf(count.getKey()), count.getValue()));
+        return counts;
     }
 
     /** The same by what pending ones wait for. Reads the whole table. */
     public CommandCounts counts(Optional<String> name) {
-        return database.call("counting commands", connection -> {
-            String sql = COUNTS.formatted(table, where(name.isPresent() ? " command_name LIKE ?" : ""));
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                if (name.isPresent()) {
-                    statement.setString(1, like(name.get()));
-                }
-                try (ResultSet row = statement.executeQuery()) {
-                    row.next();
-                    return new CommandCounts(
-                            row.getLong(1),
-                            row.getLong(2),
-                            row.getLong(3),
-                            row.getLong(4),
-                            row.getLong(5),
-                            row.getLong(6),
-                            row.getLong(7));
-                }
-            }
-        });
+        Sql.RowMapper<CommandCounts> counts = row -> new CommandCounts(
+                row.getLong(1),
+                row.getLong(2),
+                row.getLong(3),
+                row.getLong(4),
+                row.getLong(5),
+                row.getLong(6),
+                row.getLong(7));
+        return database.one("counting commands", COUNTS.formatted(table), counts, like(name));
     }
 
     /** The youngest first. */
     public List<Command> list(Filter filter) {
-        return database.call("listing commands", connection -> {
-            List<String> conditions = new ArrayList<>();
-            List<String> values = new ArrayList<>();
-            filter.status().ifPresent(status -> {
-                conditions.add("status = ?");
-                values.add(status.name());
-            });
-            filter.name().ifPresent(name -> {
-                conditions.add("command_name LIKE ?");
-                values.add(like(name));
-            });
-            filter.orderingKey().ifPresent(key -> {
-                conditions.add("ordering_key = ?");
-                values.add(key);
-            });
-            String sql = "SELECT " + COLUMNS + " FROM " + table + where(String.join(" AND ", conditions))
-                    + " ORDER BY created_at DESC, id DESC LIMIT " + filter.limit();
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                for (int i = 0; i < values.size(); i++) {
-                    statement.setString(i + 1, values.get(i));
-                }
-                return commands(statement);
-            }
-        });
+        Map<String, String> conditions = new LinkedHashMap<>();
+        conditions.put("command_name LIKE ?", like(filter.name()));
+        filter.status().ifPresent(status -> conditions.put("status = ?", status.name()));
+        filter.orderingKey().ifPresent(key -> conditions.put("ordering_key = ?", key));
+        String sql = "SELECT %s FROM %s WHERE %s ORDER BY created_at DESC, id DESC LIMIT %s"
+                .formatted(COLUMNS, table, String.join(" AND ", conditions.keySet()), filter.limit());
+        return database.list(
+                "listing commands", sql, Commands::command, conditions.values().toArray());
     }
 
     /** One command. */
     public Optional<Command> find(UUID id) {
-        return database.call("reading a command", connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement("SELECT " + COLUMNS + " FROM " + table + " WHERE id = ?")) {
-                statement.setObject(1, id);
-                return commands(statement).stream().findFirst();
-            }
-        });
+        String sql = "SELECT " + COLUMNS + " FROM " + table + " WHERE id = ?";
+        return database.call("reading a command", connection -> Sql.first(connection, sql, Commands::command, id));
     }
 
     /**
@@ -213,17 +171,12 @@ public final class Commands {
      * @param secrets of commands of its name, which are cut out; a payload that they cannot be cut out of is not shown
      */
     public Optional<String> payload(UUID id, SecretPaths secrets) {
-        return database.call("reading a payload", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(
-                    "SELECT payload::text, payload_binary, content_type FROM " + table + " WHERE id = ?")) {
-                statement.setObject(1, id);
-                try (ResultSet rows = statement.executeQuery()) {
-                    return rows.next()
-                            ? shown(rows.getString(1), rows.getBytes(2), rows.getString(3), secrets)
-                            : Optional.empty();
-                }
-            }
-        });
+        String sql = "SELECT payload::text, payload_binary, content_type FROM " + table + " WHERE id = ?";
+        Sql.RowMapper<Optional<String>> shown =
+                row -> shown(row.getString(1), row.getBytes(2), row.getString(3), secrets);
+        return database.list("reading a payload", sql, shown, id).stream()
+                .flatMap(Optional::stream)
+                .findFirst();
     }
 
     private static Optional<String> shown(
@@ -262,13 +215,7 @@ public final class Commands {
 
     /** A pending command becomes due at another instant. */
     public Answer reschedule(UUID id, OffsetDateTime runAt) {
-        return change("reschedule_command", connection -> {
-            try (PreparedStatement statement = call(connection, "reschedule_command", "?, ?")) {
-                statement.setObject(1, id);
-                statement.setObject(2, runAt);
-                return answer(statement);
-            }
-        });
+        return act("reschedule_command", id, runAt);
     }
 
     /**
@@ -277,29 +224,25 @@ public final class Commands {
      * @param releasesKey whether to cancel a row that stops its key; otherwise the answer is RUNNING, as for a locked row
      */
     public Answer giveUp(UUID id, boolean releasesKey) {
-        boolean isCancelled = change("giving up a command", connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(GIVE_UP.formatted(table, tables.qualified("emit_control")))) {
-                statement.setObject(1, id);
-                statement.setBoolean(2, releasesKey);
-                try (ResultSet row = statement.executeQuery()) {
-                    return row.next();
-                }
-            }
-        });
+        String sql = GIVE_UP.formatted(table, tables.qualified("emit_control"));
+        boolean isCancelled = change(
+                "giving up a command",
+                connection ->
+                        Sql.first(connection, sql, row -> id, id, releasesKey).isPresent());
         return isCancelled
                 ? Answer.OK
                 : find(id).map(row -> row.status() == Status.DEAD ? Answer.RUNNING : Answer.NOT_DEAD)
                         .orElse(Answer.NOT_FOUND);
     }
 
-    private Answer act(String function, UUID id) {
-        return change(function, connection -> {
-            try (PreparedStatement statement = call(connection, function, "?")) {
-                statement.setObject(1, id);
-                return answer(statement);
-            }
-        });
+    private Answer act(String function, Object... arguments) {
+        return Answer.valueOf(change(function, connection -> call(connection, tables.qualified(function), arguments)));
+    }
+
+    /** Calls a function that returns a text. */
+    static String call(Connection connection, String function, Object... arguments) throws SQLException {
+        String parameters = String.join(", ", Collections.nCopies(arguments.length, "?"));
+        return Sql.one(connection, "SELECT " + function + "(" + parameters + ")", row -> row.getString(1), arguments);
     }
 
     private <T> T change(String what, Database.Work<T> work) {
@@ -314,27 +257,6 @@ public final class Commands {
                 connection.rollback();
             }
         });
-    }
-
-    private PreparedStatement call(Connection connection, String function, String parameters) throws SQLException {
-        return connection.prepareStatement("SELECT " + tables.qualified(function) + "(" + parameters + ")");
-    }
-
-    private static Answer answer(PreparedStatement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery()) {
-            rows.next();
-            return Answer.valueOf(rows.getString(1));
-        }
-    }
-
-    private static List<Command> commands(PreparedStatement statement) throws SQLException {
-        List<Command> commands = new ArrayList<>();
-        try (ResultSet rows = statement.executeQuery()) {
-            while (rows.next()) {
-                commands.add(command(rows));
-            }
-        }
-        return commands;
     }
 
     private static Command command(ResultSet row) throws SQLException {
@@ -363,8 +285,8 @@ public final class Commands {
         return Optional.ofNullable(row.getString(column));
     }
 
-    private static String where(String condition) {
-        return condition.isEmpty() ? "" : " WHERE " + condition;
+    private static String like(Optional<String> name) {
+        return name.map(Commands::like).orElse("%");
     }
 
     /** The name itself, or with {@code .*} everything below it. */

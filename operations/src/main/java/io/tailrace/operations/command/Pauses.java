@@ -5,12 +5,8 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.HoldKind;
 import io.tailrace.operations.Database;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -72,19 +68,8 @@ public final class Pauses {
         String held = isOfCommands()
                 ? HELD_COMMANDS.formatted(tables.qualified(tables.internalCommand()))
                 : HELD_EVENTS.formatted(tables.qualified(TableNames.DELIVERY));
-        return database.call("reading what is paused", connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(LIST.formatted(held, tables.qualified("pause")))) {
-                statement.setString(1, subscription);
-                try (ResultSet rows = statement.executeQuery()) {
-                    List<Pause> pauses = new ArrayList<>();
-                    while (rows.next()) {
-                        pauses.add(pause(rows));
-                    }
-                    return pauses;
-                }
-            }
-        });
+        String sql = LIST.formatted(held, tables.qualified("pause"));
+        return database.list("reading what is paused", sql, Pauses::pause, subscription);
     }
 
     /**
@@ -96,13 +81,9 @@ public final class Pauses {
      * @return false if it was paused already
      */
     public boolean pause(String name, String by, String note) {
-        return database.call("pausing " + name, connection -> {
-            try (PreparedStatement statement = isOfCommands()
-                    ? call(connection, "pause_commands", name, by, note)
-                    : call(connection, "pause_events", subscription, name, by, note)) {
-                return isOk(statement);
-            }
-        });
+        return isOfCommands()
+                ? call("pausing " + name, "pause_commands", name, by, note)
+                : call("pausing " + name, "pause_events", subscription, name, by, note);
     }
 
     /**
@@ -111,34 +92,18 @@ public final class Pauses {
      * @return false if nothing held it
      */
     public boolean resume(String name) {
-        return database.call("resuming " + name, connection -> {
-            try (PreparedStatement statement = isOfCommands()
-                    ? call(connection, "resume_commands", name)
-                    : call(connection, "resume_events", subscription, name)) {
-                return isOk(statement);
-            }
-        });
+        return isOfCommands()
+                ? call("resuming " + name, "resume_commands", name)
+                : call("resuming " + name, "resume_events", subscription, name);
+    }
+
+    private boolean call(String what, String function, Object... arguments) {
+        return database.call(what, connection -> Commands.call(connection, tables.qualified(function), arguments))
+                .equals("OK");
     }
 
     private boolean isOfCommands() {
         return subscription.equals(Topics.COMMANDS);
-    }
-
-    private PreparedStatement call(Connection connection, String function, String... values) throws SQLException {
-        String parameters = String.join(",", Collections.nCopies(values.length, "?"));
-        PreparedStatement statement =
-                connection.prepareStatement("SELECT " + tables.qualified(function) + "(" + parameters + ")");
-        for (int i = 0; i < values.length; i++) {
-            statement.setString(i + 1, values[i]);
-        }
-        return statement;
-    }
-
-    private static boolean isOk(PreparedStatement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery()) {
-            rows.next();
-            return rows.getString(1).equals("OK");
-        }
     }
 
     private static Pause pause(ResultSet row) throws SQLException {

@@ -1,27 +1,31 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.Clients;
+import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.Database;
 import io.tailrace.operations.OperationFailed;
-import io.tailrace.operations.deadletter.EventRows.Content;
-import io.tailrace.operations.deadletter.EventRows.Found;
+import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.operations.deadletter.Replay.Row;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -32,17 +36,40 @@ import org.apache.kafka.clients.admin.Admin;
  */
 final class ClaimChecks implements AutoCloseable {
 
+    /**
+     * Ids are given by applications and stand in headers that many can read: a row gives its payload only to a dead letter of its own name,
+     * key and tenant.
+     */
+    private static final String OWN_ROWS = """
+            FROM unnest(?::text[], ?::uuid[], ?::text[], ?::text[], ?::text[]) l (letter, id, name, key, tenant)
+            JOIN %s t ON t.id = l.id AND t.event_name = l.name
+                AND t.ordering_key IS NOT DISTINCT FROM l.key AND t.tenant_id IS NOT DISTINCT FROM l.tenant""";
+
+    private static final String SIZES =
+            "SELECT l.letter, count(*), max(coalesce(octet_length(t.payload::text), octet_length(t.payload_binary), 0)) "
+                    + OWN_ROWS + " GROUP BY l.letter";
+
+    private static final String CONTENT =
+            "SELECT l.letter, t.payload::text, t.payload_binary, t.headers::text " + OWN_ROWS;
+
+    private static final List<HeaderName> IDENTITY = List.of(
+            HeaderName.CE_ID,
+            HeaderName.CE_SOURCE,
+            HeaderName.CE_TYPE,
+            HeaderName.CE_PARTITIONKEY,
+            HeaderName.CE_TENANTID);
+
+    /** @param isRaw whether it was found in the raw topic, where an offset tells apart rows that share an id */
+    private record Found(int rows, int payloadBytes, boolean isRaw) {}
+
     private final TailraceConfig config;
 
     /** By {@code ce_source}. */
-    private final Map<String, EventRows> sources = new LinkedHashMap<>();
+    private final Map<String, SourceConfig> sources = new LinkedHashMap<>();
 
     private final Map<String, Found> found = new HashMap<>();
 
-    /** Keys of letters whose payload is taken from the raw topic, where an offset tells apart rows that share an id. */
-    private final Set<String> fromRaw = new HashSet<>();
-
-    private final RawCopies raw;
+    private final RecordsByOffset raw;
 
     /** By {@code ce_source}: why nothing can be read there. */
     private final Map<String, String> troubles = new HashMap<>();
@@ -51,105 +78,116 @@ final class ClaimChecks implements AutoCloseable {
 
     ClaimChecks(TailraceConfig config) {
         this.config = config;
-        this.raw = new RawCopies(config);
-        config.eachSource().forEach(one -> sources.put(one.ceSource(), new EventRows(one.source())));
+        this.raw = new RecordsByOffset(config.kafka(), config.topicNames().rawEvents());
+        config.eachSource().forEach(one -> sources.put(one.ceSource(), one.source()));
     }
 
     /** Looks at the rows of those letters that lack their payload. Nobody else's replay depends on whether that works. */
-    List<DeadLetter> look(List<DeadLetter> letters) {
+    void look(List<DeadLetter> letters) {
         found.clear();
-        fromRaw.clear();
         troubles.clear();
-        Map<String, List<DeadLetter>> claims = new LinkedHashMap<>();
-        for (DeadLetter letter : letters) {
-            if (letter.needsItsRow() && sources.containsKey(letter.source())) {
-                CommandRows.uuid(letter.rowId())
-                        .ifPresent(id -> claims.computeIfAbsent(letter.source(), source -> new ArrayList<>())
-                                .add(letter));
-            }
-        }
+        Map<String, List<DeadLetter>> claims = letters.stream()
+                .filter(letter -> letter.needsItsRow() && sources.containsKey(letter.source()))
+                .collect(Collectors.groupingBy(DeadLetter::source));
         tooSmall = claims.isEmpty() ? "" : topicsThatAreTooSmall(letters.get(0).x());
-        claims.forEach(this::look);
         Set<String> shared = letters.stream()
                 .filter(letter -> !letter.key().equals(letter.rowId()))
                 .map(DeadLetter::rowId)
                 .collect(Collectors.toSet());
-        letters.stream()
-                .filter(letter -> isLookedForInTheRawTopic(letter, shared))
-                .forEach(this::lookInTheRawTopic);
-        return letters;
-    }
-
-    private boolean isLookedForInTheRawTopic(DeadLetter letter, Set<String> sharedIds) {
-        return letter.needsItsRow()
-                && sources.containsKey(letter.source())
-                && !troubles.containsKey(letter.source())
-                && (found(letter).rows() != 1 || sharedIds.contains(letter.rowId()));
-    }
-
-    private void lookInTheRawTopic(DeadLetter letter) {
-        raw.find(letter).ifPresent(content -> {
-            Bytes payload = content.payload();
-            fromRaw.add(letter.key());
-            found.put(letter.key(), new Found(1, payload == null ? 0 : payload.length()));
+        claims.forEach((source, own) -> {
+            try {
+                found.putAll(inOutbox(SIZES, own, row -> new Found(row.getInt(2), row.getInt(3), false)));
+            } catch (OperationFailed failed) {
+                troubles.put(source, String.valueOf(failed.getMessage()));
+                return;
+            }
+            for (DeadLetter letter : own) {
+                if (found(letter).rows() != 1 || shared.contains(letter.rowId())) {
+                    inRawTopic(letter)
+                            .ifPresent(event -> found.put(letter.key(), new Found(1, event.payloadBytes(), true)));
+                }
+            }
         });
     }
 
-    private void look(String source, List<DeadLetter> letters) {
-        try {
-            found.putAll(Objects.requireNonNull(sources.get(source)).look(letters));
-        } catch (OperationFailed failed) {
-            troubles.put(source, String.valueOf(failed.getMessage()));
-        }
-    }
-
-    /** What a letter and its payload take in memory. */
+    /** The size of the payload that a replay writes. */
     long weight(DeadLetter letter) {
-        long payload = letter.needsItsRow()
-                ? found(letter).payloadBytes()
-                : letter.value().length();
-        return payload + letter.headers().sizeInBytes();
+        return (long) letter.payloadBytes() + found(letter).payloadBytes();
     }
 
     /** Whether it would be replayed, as far as a look tells. */
     Row judged(DeadLetter letter) {
-        return refusal(letter, found(letter).payloadBytes()).orElseGet(() -> new Row(letter, Outcome.WOULD_REPLAY));
+        Row replayable = new Row(letter, Outcome.WOULD_REPLAY);
+        return letter.needsItsRow()
+                ? refusal(letter, found(letter).payloadBytes()).orElse(replayable)
+                : replayable;
     }
 
     /** The letter with its payload; empty when the row has changed since the look so that it cannot be had. */
     Optional<DeadLetter> redeemed(DeadLetter letter) {
-        EventRows rows = Objects.requireNonNull(sources.get(letter.source()));
-        return CommandRows.uuid(letter.rowId())
-                .filter(id -> !fromRaw.contains(letter.key()))
-                .flatMap(id -> rows.content(letter))
-                .or(() -> raw.find(letter))
-                .flatMap(content -> redeemed(letter, content));
+        if (!letter.needsItsRow()) {
+            return Optional.of(letter);
+        }
+        Map<String, Optional<StoredEvent>> rows =
+                found(letter).isRaw() ? Map.of() : inOutbox(CONTENT, List.of(letter), StoredEvent::of);
+        return rows.getOrDefault(letter.key(), Optional.empty())
+                .or(() -> inRawTopic(letter))
+                .flatMap(event -> redeemed(letter, event));
     }
 
-    private Optional<DeadLetter> redeemed(DeadLetter letter, Content content) {
+    private Optional<DeadLetter> redeemed(DeadLetter letter, StoredEvent event) {
         boolean hasNone = letter.payload() == DeadLetter.Payload.NULL;
-        Bytes payload = hasNone ? letter.value() : content.payload();
-        return payload == null || refusal(letter, payload.length()).isPresent()
-                ? Optional.empty()
-                : Optional.of(redeemed(letter, payload, hasNone ? "null" : "inline", content.headers()));
-    }
-
-    /** That the engine could not carry it is over, its reason stays until it has succeeded. */
-    private static DeadLetter redeemed(DeadLetter letter, Bytes payload, String is, Headers ofTheRow) {
+        Bytes payload = hasNone ? letter.value() : event.payload();
+        if (payload == null || refusal(letter, payload.length()).isPresent()) {
+            return Optional.empty();
+        }
         Headers.Builder headers = Headers.builder();
         letter.headers().entries().forEach(entry -> {
-            Bytes hidden = ofTheRow.text(entry.key()).map(Bytes::utf8).orElse(null);
-            headers.add(entry.key(), entry.value() == null ? hidden : entry.value());
+            Bytes secret = event.headers().text(entry.key()).map(Bytes::utf8).orElse(null);
+            headers.add(entry.key(), entry.value() == null ? secret : entry.value());
         });
-        return new DeadLetter(
-                letter.x(),
-                letter.rowId(),
-                headers.put(HeaderName.PAYLOAD, is).remove(HeaderName.STAGE).build(),
-                payload,
-                letter.partition(),
-                letter.offset(),
-                letter.writtenAtMs(),
-                letter.key());
+        // The capture no longer fails. The reason stays until the row has succeeded.
+        headers.put(HeaderName.PAYLOAD, hasNone ? "null" : "inline").remove(HeaderName.STAGE);
+        return Optional.of(letter.with(headers.build(), payload));
+    }
+
+    /** Reads the rows of letters of one source, by {@link DeadLetter#key()}. Index: id; no lock. */
+    private <T> Map<String, T> inOutbox(String sql, List<DeadLetter> letters, Sql.RowMapper<T> mapper) {
+        List<DeadLetter> ofRows =
+                letters.stream().filter(letter -> letter.uuid().isPresent()).toList();
+        if (ofRows.isEmpty()) {
+            return Map.of();
+        }
+        SourceConfig source = Objects.requireNonNull(sources.get(ofRows.get(0).source()));
+        String table = source.tables().qualified(source.tables().outbox());
+        return new Database(source).read("looking at " + table, connection -> {
+            List<Array> columns = new ArrayList<>();
+            columns.add(Sql.array(connection, "text", ofRows, DeadLetter::key));
+            columns.add(Sql.array(connection, "text", ofRows, DeadLetter::rowId));
+            for (HeaderName name : List.of(HeaderName.CE_TYPE, HeaderName.CE_PARTITIONKEY, HeaderName.CE_TENANTID)) {
+                columns.add(Sql.array(
+                        connection,
+                        "text",
+                        ofRows,
+                        letter -> letter.headers().text(name).orElse(null)));
+            }
+            return Sql.map(connection, sql.formatted(table), String.class, mapper, columns.toArray());
+        });
+    }
+
+    /** The row as it was captured. A recreated topic has another record at the offset. */
+    private Optional<StoredEvent> inRawTopic(DeadLetter letter) {
+        Headers headers = letter.headers();
+        OptionalLong partition = headers.number(HeaderName.ORIGIN_PARTITION);
+        OptionalLong offset = headers.number(HeaderName.ORIGIN_OFFSET);
+        String topic = headers.text(HeaderName.ORIGIN_TOPIC).orElse("");
+        if (!topic.equals(config.topicNames().rawEvents()) || partition.isEmpty() || offset.isEmpty()) {
+            return Optional.empty();
+        }
+        return raw.at(Math.toIntExact(partition.getAsLong()), offset.getAsLong())
+                .flatMap(StoredEvent::of)
+                .filter(event -> IDENTITY.stream()
+                        .allMatch(name -> event.headers().text(name).equals(headers.text(name))));
     }
 
     private Optional<Row> refusal(DeadLetter letter, int payloadBytes) {
@@ -210,7 +248,7 @@ final class ClaimChecks implements AutoCloseable {
     }
 
     private Found found(DeadLetter letter) {
-        return found.getOrDefault(letter.key(), Found.NOTHING);
+        return found.getOrDefault(letter.key(), new Found(0, 0, false));
     }
 
     @Override

@@ -1,11 +1,9 @@
 package io.tailrace.operations.deadletter;
 
-import static java.util.stream.Collectors.toSet;
-
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailed;
-import io.tailrace.operations.OperationNotes;
+import io.tailrace.operations.Sender;
 import io.tailrace.operations.command.Commands;
 import io.tailrace.operations.deadletter.LetterTransactions.Step;
 import io.tailrace.operations.deadletter.Replay.Ending;
@@ -15,13 +13,16 @@ import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.operations.deadletter.Replay.Report;
 import io.tailrace.operations.deadletter.Replay.Row;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -37,40 +38,67 @@ final class CommandLetters {
     private final CommandRows rows;
     private final Commands commands;
     private final TailraceConfig config;
-    private final String source;
-    private final LetterTransactions transactions;
-    private final Function<Set<String>, List<DeadLetter>> live;
+    private final Order order;
+    private final ReplayRecords records;
+    private final Function<Selection, List<DeadLetter>> live;
 
-    /** @param live reads the letters of these rows */
-    CommandLetters(
-            TailraceConfig config, LetterTransactions transactions, Function<Set<String>, List<DeadLetter>> live) {
+    /** @param config with one source */
+    CommandLetters(TailraceConfig config, Order order, Function<Selection, List<DeadLetter>> live) {
         this.rows = new CommandRows(config.source());
         this.commands = new Commands(config.source());
         this.config = config;
-        this.source = config.ceSource();
-        this.transactions = transactions;
+        this.order = order;
+        this.records = new ReplayRecords(config, order);
         this.live = live;
     }
 
-    Report dryRun(List<DeadLetter> letters, Order order) {
-        return new Report(order, counted(judged(letters), order), 0, Ending.COMPLETE);
+    /** Works on the letters of one source after the other, until one fails or another operator takes over. */
+    static Report bySource(
+            TailraceConfig config,
+            Order order,
+            List<DeadLetter> letters,
+            BiFunction<CommandLetters, List<DeadLetter>, Report> work) {
+        LetterTopic topic = new LetterTopic(config, Topics.COMMANDS);
+        Map<String, CommandLetters> sources = new HashMap<>();
+        config.eachSource()
+                .forEach(one -> sources.put(one.ceSource(), new CommandLetters(one, order, topic::withoutPayloads)));
+        // A single source takes every letter, because its database may have been renamed.
+        Function<DeadLetter, String> sourceOf = letter -> sources.size() == 1 ? config.ceSource() : letter.source();
+        var groups = letters.stream().collect(Collectors.groupingBy(sourceOf, TreeMap::new, Collectors.toList()));
+        List<Row> done = new ArrayList<>();
+        int remaining = letters.size();
+        try {
+            for (List<DeadLetter> own : groups.values()) {
+                CommandLetters source = sources.get(sourceOf.apply(own.get(0)));
+                Report report = source == null
+                        ? Report.complete(order, own.stream().map(Row::foreign).toList())
+                        : work.apply(source, own);
+                done.addAll(report.rows());
+                remaining -= own.size() - report.remaining();
+                if (report.ending() != Ending.COMPLETE) {
+                    return new Report(order, done, remaining, report.ending(), report.because());
+                }
+            }
+            return new Report(order, done, remaining, Ending.COMPLETE);
+        } catch (KafkaException | OperationFailed failed) {
+            return Report.failed(order, done, remaining, failed);
+        }
     }
 
-    Report replay(List<DeadLetter> letters, Order order, int batchRows) {
+    Report replay(List<DeadLetter> letters) {
+        if (order.dryRun()) {
+            return Report.complete(order, counted(judged(letters)));
+        }
         Map<String, Row> outcomes = new LinkedHashMap<>();
-        try (OperationNotes notes = new OperationNotes(config)) {
-            ReplayRecords records = new ReplayRecords(config, order);
-            for (List<DeadLetter> batch : LetterTransactions.batches(letters, batchRows)) {
-                List<Row> judged = counted(judged(batch), order);
-                // Before it is done: a requeue that nobody asked for is worse than one that was asked for and did not
-                // come.
-                notes.write(judged.stream()
-                        .filter(CommandLetters::mayBeRequeued)
-                        .map(row -> records.requeue(row.letter()))
-                        .toList());
+        try (Sender notes = new Sender(config)) {
+            for (int from = 0; from < letters.size(); from += LetterTransactions.BATCH_ROWS) {
+                int to = Math.min(letters.size(), from + LetterTransactions.BATCH_ROWS);
+                List<Row> judged = counted(judged(letters.subList(from, to)));
+                // The note comes first: a requeue without a note is worse than a note without a requeue.
+                notes.write(toRequeue(judged).map(records::requeue).toList());
                 judged.forEach(row -> outcomes.put(row.letter().letterId(), requeued(row)));
             }
-            return cleared(outcomes, order, batchRows);
+            return cleared(outcomes);
         } catch (KafkaException | OperationFailed failed) {
             List<Row> done = settled(outcomes);
             return Report.failed(order, done, letters.size() - done.size(), failed);
@@ -78,19 +106,19 @@ final class CommandLetters {
     }
 
     /** What nothing is left to run of is cleared. */
-    private Report cleared(Map<String, Row> outcomes, Order order, int batchRows) {
-        Set<String> toClear = outcomes.values().stream()
+    private Report cleared(Map<String, Row> outcomes) {
+        List<DeadLetter> toClear = outcomes.values().stream()
                 .filter(row -> row.outcome() == Outcome.WOULD_CLEAR)
-                .map(row -> row.letter().letterId())
-                .collect(toSet());
+                .map(Row::letter)
+                .toList();
         if (toClear.isEmpty()) {
             return new Report(order, List.copyOf(outcomes.values()), 0, Ending.COMPLETE);
         }
-        Report cleared = clear(toClear, order, batchRows);
+        Report cleared = change(toClear, this::step);
         cleared.rows().forEach(row -> outcomes.put(row.letter().letterId(), row));
         if (cleared.ending() == Ending.COMPLETE) {
             // Another operator took the rest away before it was read again.
-            outcomes.replaceAll((id, row) -> row.outcome() == Outcome.WOULD_CLEAR ? cleared(row) : row);
+            outcomes.replaceAll((id, row) -> row.outcome() == Outcome.WOULD_CLEAR ? row.as(Outcome.CLEARED) : row);
         }
         List<Row> done = settled(outcomes);
         return new Report(order, done, outcomes.size() - done.size(), cleared.ending(), cleared.because());
@@ -102,33 +130,29 @@ final class CommandLetters {
                 .toList();
     }
 
-    /** Like a replay that requeues nothing: what is dead is given up, and then nothing of it can run any more. */
-    Report discard(Set<String> rowIds, Order order, int batchRows) {
-        return discard(rowIds, order, batchRows, id -> commands.giveUp(id, true));
-    }
-
-    /** The same at the end of their time, which lets no key go on: a row at which one stops keeps its letter. */
-    Report expire(Set<String> rowIds, Order order, int batchRows) {
-        return discard(rowIds, order, batchRows, id -> commands.giveUp(id, false));
-    }
-
-    private Report discard(Set<String> rowIds, Order order, int batchRows, Function<UUID, Commands.Answer> cancelled) {
+    /**
+     * Cancels dead rows and removes their letters.
+     *
+     * @param releasesKeys otherwise a row that stops its key stays, with its letter
+     */
+    Report discard(List<DeadLetter> letters, boolean releasesKeys) {
         if (order.dryRun()) {
-            List<Row> rows = judged(live.apply(rowIds)).stream()
-                    .map(CommandLetters::toGiveUp)
-                    .toList();
-            return new Report(order, rows, 0, Ending.COMPLETE);
+            return Report.complete(
+                    order,
+                    judged(letters).stream().map(CommandLetters::toGiveUp).toList());
         }
-        ReplayRecords records = new ReplayRecords(config, order);
-        return transactions.run(
-                Topics.COMMANDS,
-                order,
-                batchRows,
-                () -> live.apply(rowIds),
-                batch -> judged(batch).stream()
-                        .map(row -> givenUp(row, cancelled))
-                        .map(row -> row.outcome() == Outcome.RUNNING ? new Step(row, List.of()) : step(row, records))
-                        .toList());
+        return change(letters, judged -> {
+            Row row = givenUp(judged, releasesKeys);
+            return row.outcome() == Outcome.RUNNING ? new Step(row) : step(row);
+        });
+    }
+
+    /** Reads letters and rows again after other operators are fenced. */
+    private Report change(List<DeadLetter> letters, Function<Row, Step> step) {
+        return new LetterTransactions(config, Topics.COMMANDS, order)
+                .run(
+                        () -> live.apply(Selection.of(letters)),
+                        batch -> judged(batch).stream().map(step).toList());
     }
 
     private static Row toGiveUp(Row judged) {
@@ -145,12 +169,11 @@ final class CommandLetters {
     }
 
     /** The row first: a letter of a cancelled row is cleared by whoever comes next, a dead row without a letter by nobody. */
-    private Row givenUp(Row judged, Function<UUID, Commands.Answer> cancelled) {
-        Optional<UUID> id = CommandRows.uuid(judged.letter().rowId());
-        if (id.isEmpty() || !isDead(judged)) {
+    private Row givenUp(Row judged, boolean releasesKey) {
+        if (!isDead(judged)) {
             return toGiveUp(judged);
         }
-        return switch (cancelled.apply(id.get())) {
+        return switch (commands.giveUp(judged.letter().uuid().orElseThrow(), releasesKey)) {
             case OK -> clearable(judged.letter(), "row dead, cancelled");
             case RUNNING -> new Row(judged.letter(), Outcome.RUNNING);
             // Somebody else was here since the look.
@@ -159,10 +182,10 @@ final class CommandLetters {
     }
 
     /** Their table lets the keys go on, and tells the router. */
-    Report skip(List<DeadLetter> letters, Order order) {
+    Report skip(List<DeadLetter> letters) {
         List<Row> done = new ArrayList<>();
-        try (OperationNotes notes = new OperationNotes(config)) {
-            ReplayRecords records = new ReplayRecords(config, order);
+        try (Sender notes = new Sender(config)) {
+
             // Before it is done, as with a requeue.
             notes.write(letters.stream().map(records::skipNote).toList());
             letters.forEach(letter -> done.add(skipped(letter)));
@@ -173,11 +196,7 @@ final class CommandLetters {
     }
 
     private Row skipped(DeadLetter letter) {
-        Optional<UUID> id = CommandRows.uuid(letter.rowId());
-        if (id.isEmpty()) {
-            return new Row(letter, Outcome.NOT_FOUND);
-        }
-        return switch (commands.skip(id.get())) {
+        return switch (letter.uuid().map(commands::skip).orElse(Commands.Answer.NOT_FOUND)) {
             case OK -> new Row(letter, Outcome.SKIPPED);
             case RUNNING -> new Row(letter, Outcome.RUNNING);
             case NOT_FOUND -> new Row(letter, Outcome.NOT_FOUND);
@@ -188,27 +207,30 @@ final class CommandLetters {
     }
 
     /** With how many newer rows of its key were done meanwhile; a strict replay leaves a row alone that would come too late. */
-    private List<Row> counted(List<Row> judged, Order order) {
-        Map<String, Newer> newer = rows.newer(judged.stream()
-                .filter(CommandLetters::mayBeRequeued)
-                .map(Row::letter)
-                .toList());
+    private List<Row> counted(List<Row> judged) {
+        Map<UUID, Newer> newer = rows.newer(toRequeue(judged));
         return judged.stream()
                 .map(row -> mayBeRequeued(row)
-                        ? row.judgedBy(newer.getOrDefault(row.letter().rowId(), Newer.NONE), order)
+                        ? row.judgedBy(row.letter().uuid().map(newer::get).orElse(Newer.NONE), order)
                         : row)
                 .toList();
     }
 
+    private static Stream<DeadLetter> toRequeue(List<Row> judged) {
+        return judged.stream().filter(CommandLetters::mayBeRequeued).map(Row::letter);
+    }
+
     private Row requeued(Row judged) {
-        Optional<UUID> id = CommandRows.uuid(judged.letter().rowId());
-        if (id.isEmpty() || !mayBeRequeued(judged)) {
+        if (!mayBeRequeued(judged)) {
             return judged;
         }
-        return outcome(commands.requeue(id.get()))
-                .map(outcome -> new Row(judged.letter(), outcome, "", judged.newer()))
-                // Somebody else was here since the look.
-                .orElseGet(() -> settled(judged(List.of(judged.letter())).get(0)));
+        return switch (commands.requeue(judged.letter().uuid().orElseThrow())) {
+            case OK -> judged.as(Outcome.REPLAYED);
+            case RUNNING -> judged.as(Outcome.RUNNING);
+            case DUPLICATE -> judged.as(Outcome.DUPLICATE);
+            // The row has changed since it was read.
+            default -> settled(judged(List.of(judged.letter())).get(0));
+        };
     }
 
     private static boolean mayBeRequeued(Row judged) {
@@ -223,31 +245,16 @@ final class CommandLetters {
         return mayBeRequeued(judged) ? new Row(judged.letter(), Outcome.NOT_DEAD) : judged;
     }
 
-    private Report clear(Set<String> rowIds, Order order, int batchRows) {
-        ReplayRecords records = new ReplayRecords(config, order);
-        return transactions.run(
-                Topics.COMMANDS,
-                order,
-                batchRows,
-                () -> live.apply(rowIds),
-                // Looked at again: what was true before the others were fenced need not be true now.
-                batch -> judged(batch).stream().map(row -> step(row, records)).toList());
-    }
-
-    private static Step step(Row judged, ReplayRecords records) {
+    private Step step(Row judged) {
         return judged.outcome() == Outcome.WOULD_CLEAR
-                ? new Step(cleared(judged), records.clear(judged.letter(), judged.because()))
-                : new Step(settled(judged), List.of());
-    }
-
-    private static Row cleared(Row judged) {
-        return new Row(judged.letter(), Outcome.CLEARED, judged.because());
+                ? new Step(judged.as(Outcome.CLEARED), records.clear(judged.letter(), judged.because()))
+                : new Step(settled(judged));
     }
 
     private List<Row> judged(List<DeadLetter> letters) {
-        Map<String, Standing> standings = rows.standings(letters);
+        Map<UUID, Standing> standings = rows.standings(letters);
         return letters.stream()
-                .map(letter -> judged(letter, standings.getOrDefault(letter.rowId(), Standing.GONE)))
+                .map(letter -> judged(letter, letter.uuid().map(standings::get).orElse(Standing.GONE)))
                 .toList();
     }
 
@@ -258,7 +265,9 @@ final class CommandLetters {
         return switch (standing) {
             // That a row is not here says nothing when it was never here.
             case GONE ->
-                letter.source().equals(source) ? clearable(letter, "row gone") : new Row(letter, Outcome.NOT_FOUND);
+                letter.source().equals(config.ceSource())
+                        ? clearable(letter, "row gone")
+                        : new Row(letter, Outcome.NOT_FOUND);
             case COMPLETED -> clearable(letter, "row completed");
             case CANCELLED -> clearable(letter, "row cancelled");
             case PENDING -> new Row(letter, Outcome.ALREADY_REQUEUED);
@@ -274,15 +283,5 @@ final class CommandLetters {
 
     private static Row clearable(DeadLetter letter, String because) {
         return new Row(letter, Outcome.WOULD_CLEAR, because);
-    }
-
-    /** Empty when the row is not what it was when it was looked at: gone, or not dead any more. */
-    private static Optional<Outcome> outcome(Commands.Answer answer) {
-        return switch (answer) {
-            case OK -> Optional.of(Outcome.REPLAYED);
-            case RUNNING -> Optional.of(Outcome.RUNNING);
-            case DUPLICATE -> Optional.of(Outcome.DUPLICATE);
-            case NOT_FOUND, NOT_DEAD, NOT_PENDING, NOT_HALTED, NOT_HEAD -> Optional.empty();
-        };
     }
 }

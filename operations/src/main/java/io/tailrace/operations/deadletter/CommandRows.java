@@ -3,18 +3,15 @@ package io.tailrace.operations.deadletter;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.Database;
 import io.tailrace.operations.deadletter.Replay.Newer;
+import io.tailrace.postgres.Sql;
 import java.sql.Array;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Looks at the rows of dead letters: plain reads, no lock. */
 final class CommandRows {
@@ -57,85 +54,38 @@ final class CommandRows {
         this.newer = NEWER.formatted(table);
     }
 
-    /** By row id, for each letter. A row id that is no UUID is nobody's: {@link Standing#GONE}. */
-    Map<String, Standing> standings(Collection<DeadLetter> letters) {
-        List<UUID> ids = letters.stream()
-                .flatMap(letter -> uuid(letter.rowId()).stream())
-                .toList();
-        Map<UUID, Standing> seen = ids.isEmpty() ? Map.of() : look(ids);
-        Map<String, Standing> standings = new HashMap<>();
-        letters.forEach(letter -> standings.put(
-                letter.rowId(), uuid(letter.rowId()).map(seen::get).orElse(Standing.GONE)));
-        return standings;
-    }
-
-    /** By row id: newer rows of its key that were completed. What is not in it has no order to keep. */
-    Map<String, Newer> newer(Collection<DeadLetter> letters) {
-        List<UUID> ids = letters.stream()
-                .filter(letter -> letter.orderingKey().isPresent())
-                .flatMap(letter -> uuid(letter.rowId()).stream())
-                .toList();
-        return ids.isEmpty()
-                ? Map.of()
-                : database.call("counting newer commands", connection -> {
-                    connection.setReadOnly(true);
-                    connection.setAutoCommit(false);
-                    try (Statement settings = connection.createStatement()) {
-                        settings.execute(IN_TIME);
-                    }
-                    return newer(connection, ids);
-                });
-    }
-
-    private Map<String, Newer> newer(Connection connection, List<UUID> ids) throws SQLException {
-        Map<String, Newer> seen = new HashMap<>();
-        try (PreparedStatement statement = connection.prepareStatement(newer)) {
-            statement.setArray(1, connection.createArrayOf("uuid", ids.toArray()));
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    seen.put(rows.getString(1), new Newer(rows.getLong(2), true));
-                }
-            }
-        } catch (SQLException failed) {
-            if (!CANCELLED.equals(failed.getSQLState())) {
-                throw failed;
-            }
-            ids.forEach(id -> seen.put(id.toString(), new Newer(0, false)));
+    /** Omits rows that are gone. */
+    Map<UUID, Standing> standings(List<DeadLetter> letters) {
+        Object[] ids =
+                letters.stream().flatMap(letter -> letter.uuid().stream()).toArray();
+        if (ids.length == 0) {
+            return Map.of();
         }
-        return seen;
-    }
-
-    static Optional<UUID> uuid(String text) {
-        try {
-            return Optional.of(UUID.fromString(text));
-        } catch (IllegalArgumentException notAnId) {
-            return Optional.empty();
-        }
-    }
-
-    private Map<UUID, Standing> look(List<UUID> ids) {
-        return database.call("looking at commands", connection -> {
-            connection.setReadOnly(true);
-            connection.setAutoCommit(false);
-            try (Statement settings = connection.createStatement()) {
-                // A row that a policy hides must not be taken for one that is gone: refused instead.
-                settings.execute("SET LOCAL row_security = off");
-            }
-            return look(connection, ids);
+        return database.read("looking at commands", connection -> {
+            Array wanted = connection.createArrayOf("uuid", ids);
+            return Sql.map(connection, standings, UUID.class, row -> Standing.valueOf(row.getString(2)), wanted);
         });
     }
 
-    private Map<UUID, Standing> look(Connection connection, List<UUID> ids) throws SQLException {
-        Map<UUID, Standing> seen = new HashMap<>();
-        Array wanted = connection.createArrayOf("uuid", ids.toArray());
-        try (PreparedStatement statement = connection.prepareStatement(standings)) {
-            statement.setArray(1, wanted);
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    seen.put(rows.getObject(1, UUID.class), Standing.valueOf(rows.getString(2)));
-                }
-            }
+    /** By row id: newer rows of its key that were completed. What is not in it has no order to keep. */
+    Map<UUID, Newer> newer(Stream<DeadLetter> letters) {
+        Set<UUID> ids = letters.filter(letter -> letter.orderingKey().isPresent())
+                .flatMap(letter -> letter.uuid().stream())
+                .collect(Collectors.toSet());
+        if (ids.isEmpty()) {
+            return Map.of();
         }
-        return seen;
+        return database.read("counting newer commands", connection -> {
+            Sql.run(connection, IN_TIME);
+            try {
+                Array wanted = connection.createArrayOf("uuid", ids.toArray());
+                return Sql.map(connection, newer, UUID.class, row -> new Newer(row.getLong(2), true), wanted);
+            } catch (SQLException failed) {
+                if (!CANCELLED.equals(failed.getSQLState())) {
+                    throw failed;
+                }
+                return ids.stream().collect(Collectors.toMap(id -> id, id -> new Newer(0, false)));
+            }
+        });
     }
 }

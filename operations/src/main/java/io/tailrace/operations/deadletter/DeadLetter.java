@@ -8,10 +8,11 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.Database;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * A row that was parked, as its dead letter tells it.
@@ -24,6 +25,7 @@ import java.util.Optional;
  * @param offset in that partition
  * @param writtenAtMs when the dead letter was written, milliseconds since 1970
  * @param key of its tombstone: the row id, or the {@link #letterId()} once a later record has used the row id. Unique within one listing
+ * @param payloadBytes the size of the value in the topic, also in a listing without payloads
  */
 public record DeadLetter(
         String x,
@@ -33,7 +35,8 @@ public record DeadLetter(
         int partition,
         long offset,
         long writtenAtMs,
-        String key) {
+        String key,
+        int payloadBytes) {
 
     /** What the value is to the payload of the row. */
     public enum Payload {
@@ -50,45 +53,41 @@ public record DeadLetter(
             .thenComparing(DeadLetter::writtenAtMs)
             .thenComparing(DeadLetter::key);
 
-    public DeadLetter {
-        Objects.requireNonNull(x, "x");
-        Objects.requireNonNull(rowId, "rowId");
-        Objects.requireNonNull(headers, "headers");
-        Objects.requireNonNull(value, "value");
-    }
-
-    /** A letter that is keyed by its row id. */
-    public DeadLetter(
-            String x, String rowId, Headers headers, Bytes value, int partition, long offset, long writtenAtMs) {
-        this(x, rowId, headers, value, partition, offset, writtenAtMs, rowId);
-    }
-
     /** Names this letter alone, even if several rows share its row id. It never changes, and is accepted wherever a row id is. */
     public String letterId() {
         return LetterIds.of(x, rowId, headers);
     }
 
-    public DeadLetter withKey(String other) {
-        return new DeadLetter(x, rowId, headers, value, partition, offset, writtenAtMs, other);
-    }
-
-    static DeadLetter of(String x, Live live) {
-        return of(x, live, live.headers(), live.value());
+    DeadLetter withKey(String other) {
+        return new DeadLetter(x, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
     }
 
     /** What selects and judges a letter, without the payload and the stack, which take most of its memory. */
-    public static DeadLetter headOf(String x, Live live) {
-        return of(
-                x,
-                live,
-                live.headers().toBuilder().remove(HeaderName.ERROR_STACK).build(),
-                Bytes.of(new byte[0]));
+    DeadLetter withoutPayload() {
+        return with(headers.without(HeaderName.ERROR_STACK), Bytes.of(new byte[0]));
     }
 
-    private static DeadLetter of(String x, Live live, Headers headers, Bytes value) {
+    DeadLetter with(Headers otherHeaders, Bytes otherValue) {
+        return new DeadLetter(x, rowId, otherHeaders, otherValue, partition, offset, writtenAtMs, key, payloadBytes);
+    }
+
+    /** Empty if the row id is no UUID, so that no table has the row. */
+    Optional<UUID> uuid() {
+        return Database.uuid(rowId);
+    }
+
+    static DeadLetter of(String x, Live live) {
         String key = live.key().utf8();
         return new DeadLetter(
-                x, LetterIds.rowId(key), headers, value, live.partition(), live.offset(), live.timestampMs(), key);
+                x,
+                LetterIds.rowId(key),
+                live.headers(),
+                live.value(),
+                live.partition(),
+                live.offset(),
+                live.timestampMs(),
+                key,
+                live.value().length());
     }
 
     /** Event or command name; empty when the row has none that could be read. */

@@ -7,6 +7,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailed;
+import io.tailrace.operations.deadletter.LetterRows.Seen;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,13 +38,6 @@ public final class HaltedKeys {
         this.changelog = config.namespace().routerApplicationId() + "-parked-changelog";
     }
 
-    /**
-     * What was seen.
-     *
-     * @param foreign keys of letters whose rows are in no database that the configuration names; none of events
-     */
-    record Seen(Halts halts, Set<String> foreign) {}
-
     /** Of letters of one {@code x}, within a patience. While a database cannot be reached, not all is seen. */
     public Halts look(List<DeadLetter> letters) {
         Halts lanes = ofLanes(letters);
@@ -68,10 +62,10 @@ public final class HaltedKeys {
         if (x.equals(Topics.EVENTS)) {
             return new Seen(lanes, Set.of());
         }
-        HaltingRows.Seen rows = new HaltingRows(config).look(x, letters);
-        Map<String, Halt> halts = new HashMap<>(rows.byRow());
+        Seen rows = new LetterRows(config, x).look(letters);
+        Map<String, Halt> halts = new HashMap<>(rows.halts().byRow());
         halts.putAll(lanes.byRow());
-        return new Seen(new Halts(halts, rows.foreign().isEmpty() || lanes.isComplete()), rows.foreign());
+        return new Seen(new Halts(halts, rows.halts().isComplete() || lanes.isComplete()), rows.foreign());
     }
 
     /** As far as the router has heard. */

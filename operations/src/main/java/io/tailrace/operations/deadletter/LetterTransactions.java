@@ -1,9 +1,9 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.Clients;
-import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.Failures;
+import io.tailrace.broker.LetterLog;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailed;
 import io.tailrace.operations.deadletter.Replay.Ending;
 import io.tailrace.operations.deadletter.Replay.Order;
@@ -12,13 +12,11 @@ import io.tailrace.operations.deadletter.Replay.Row;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
@@ -30,164 +28,120 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All that takes letters out of a dead letter topic: batch by batch, one operator at a time. Who begins fences those before. One whose batch
- * the broker tore begins anew unless another began meanwhile; one of the two ends, and nothing is done twice.
+ * Changes a dead letter topic in one transaction for each batch, one operator at a time. All operators share a transactional id, and
+ * letters are read only after {@code initTransactions()}, when no earlier operator can commit any more. Single use.
+ *
+ * <ul>
+ *   <li>Killed before a commit: the batch is aborted, and the next run finds its letters.
+ *   <li>Killed after a commit: the letters have tombstones, and the next run does not see them.
+ *   <li>Two operators: the second fences the first, whose open batch is aborted.
+ * </ul>
  */
 final class LetterTransactions {
+
+    /** Few enough to commit long before the transaction timeout. */
+    static final int BATCH_ROWS = 500;
 
     /** A batch also ends here, so that it fits the producer's memory. */
     private static final long BATCH_BYTES = 8L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(LetterTransactions.class);
 
-    private static final int MAX_BLOCK_MS = 30_000;
-
     private static final int MOST_TRIES = 3;
 
-    private final Topics topics;
     private final TailraceConfig config;
-    private final int maxRequestBytes;
+    private final String x;
+    private final Order order;
+    private final int batchRows;
+    private final ToLongFunction<DeadLetter> payloadBytes;
+    private final List<Row> done = new ArrayList<>();
+    private int remaining;
 
-    LetterTransactions(TailraceConfig config) {
-        this.topics = config.topicNames();
+    /** For steps that write no payloads. */
+    LetterTransactions(TailraceConfig config, String x, Order order) {
+        this(config, x, order, BATCH_ROWS, letter -> 0);
+    }
+
+    LetterTransactions(
+            TailraceConfig config, String x, Order order, int batchRows, ToLongFunction<DeadLetter> payloadBytes) {
         this.config = config;
-        // A dead letter and its replay may each be as large as their topics allow.
-        this.maxRequestBytes = config.topics().maxRequestBytes();
+        this.x = x;
+        this.order = order;
+        this.batchRows = batchRows;
+        this.payloadBytes = payloadBytes;
     }
 
-    /** What is done about one letter: nothing is written when there are no records. */
-    record Step(Row row, List<ProducerRecord<byte[], byte[]>> records) {}
+    /** The outcome for one letter, and the records that bring it about. */
+    record Step(Row row, List<ProducerRecord<byte[], byte[]>> records) {
 
-    /** Says what is done about the letters of a batch, a step for each. */
-    interface Plan {
-        List<Step> of(List<DeadLetter> batch);
-
-        /** Bytes that a letter and its records take in memory. */
-        default long weight(DeadLetter letter) {
-            return LetterTransactions.weight(letter);
+        Step(Row unchanged) {
+            this(unchanged, List.of());
         }
     }
 
-    /** @param live reads the letters that are meant; called when no other operator can take one of them any more */
-    Report run(String x, Order order, int batchRows, Supplier<List<DeadLetter>> live, Plan plan) {
-        List<Row> done = new ArrayList<>();
+    /**
+     * Commits the steps. If the broker aborts a healthy transaction, it starts again unless another operator has begun.
+     *
+     * @param live reads the selected letters; called when other operators are fenced
+     * @param plan gives a step for each letter of a batch
+     */
+    Report run(Supplier<List<DeadLetter>> live, Function<List<DeadLetter>, List<Step>> plan) {
         for (int attempt = 1; ; attempt++) {
-            int before = done.size();
-            AtomicInteger selected = new AtomicInteger();
-            try {
-                return tryOnce(x, order, batchRows, counted(live, selected), plan, done);
-            } catch (KafkaException | OperationFailed failed) {
-                if (attempt == MOST_TRIES || !isTorn(failed)) {
-                    return Report.failed(order, done, Math.max(0, selected.get() - (done.size() - before)), failed);
-                }
-                LOG.warn("A batch of {} was refused and begins anew: rows done so far={}", x, done.size(), failed);
-            }
-        }
-    }
-
-    private static Supplier<List<DeadLetter>> counted(Supplier<List<DeadLetter>> live, AtomicInteger selected) {
-        return () -> {
-            List<DeadLetter> letters = live.get();
-            selected.set(letters.size());
-            return letters;
-        };
-    }
-
-    private Report tryOnce(
-            String x, Order order, int batchRows, Supplier<List<DeadLetter>> live, Plan plan, List<Row> done) {
-        KafkaProducer<byte[], byte[]> producer = Clients.producer(settings(x));
-        try {
             Admin admin = Clients.admin(config.kafka());
             try {
-                Tenure tenure = new Tenure(admin, topics.namespace().replayTransactionalId(x));
-                return under(tenure, producer, order, batchRows, live, plan, done);
+                Ending ending = tryOnce(new Tenure(admin, config.namespace().replayTransactionalId(x)), live, plan);
+                return new Report(order, done, remaining, ending);
+            } catch (KafkaException | OperationFailed failed) {
+                if (attempt == MOST_TRIES || !isTorn(failed)) {
+                    return Report.failed(order, done, remaining, failed);
+                }
+                LOG.warn("A batch of {} was refused and begins anew: rows done so far={}", x, done.size(), failed);
             } finally {
                 admin.close(Duration.ZERO);
             }
+        }
+    }
+
+    private Ending tryOnce(
+            Tenure tenure, Supplier<List<DeadLetter>> live, Function<List<DeadLetter>, List<Step>> plan) {
+        KafkaProducer<byte[], byte[]> producer = LetterLog.writer(config, x);
+        try {
+            producer.initTransactions();
+            tenure.begins();
+            List<DeadLetter> letters = live.get();
+            remaining = letters.size();
+            while (remaining > 0) {
+                List<DeadLetter> batch = firstBatch(letters.subList(letters.size() - remaining, letters.size()));
+                List<Step> steps = plan.apply(batch);
+                producer.beginTransaction();
+                steps.forEach(step -> step.records().forEach(producer::send)); // A failed send fails the commit.
+                producer.commitTransaction();
+                tenure.committed();
+                steps.forEach(step -> done.add(step.row()));
+                remaining -= batch.size();
+            }
+            return Ending.COMPLETE;
+        } catch (KafkaException failed) {
+            if (isFenced(failed) || (!isCausedBy(failed, RetriableException.class) && tenure.isOver())) {
+                return Ending.FENCED;
+            }
+            throw failed;
         } finally {
-            // What is committed is done and the rest is the next operator's to abort: a fenced producer that is
-            // closed in order waits half a minute for an answer that cannot come.
             producer.close(Duration.ZERO);
         }
     }
 
-    private static Report under(
-            Tenure tenure,
-            KafkaProducer<byte[], byte[]> producer,
-            Order order,
-            int batchRows,
-            Supplier<List<DeadLetter>> live,
-            Plan plan,
-            List<Row> done) {
-        int before = done.size();
-        int selected = 0;
-        try {
-            producer.initTransactions();
-            tenure.begins();
-            // Only now: what is read before another operator is fenced may be replayed by that one a moment later.
-            List<DeadLetter> letters = live.get();
-            selected = letters.size();
-            for (List<DeadLetter> batch : batches(letters, batchRows, plan::weight)) {
-                done.addAll(commit(producer, plan.of(batch)));
-                tenure.committed();
-            }
-            return new Report(order, done, 0, Ending.COMPLETE);
-        } catch (KafkaException failed) {
-            if (isFenced(failed) || (!isCausedBy(failed, RetriableException.class) && tenure.isOver())) {
-                return new Report(order, done, selected - (done.size() - before), Ending.FENCED);
-            }
-            throw failed;
-        }
-    }
-
-    private static List<Row> commit(KafkaProducer<byte[], byte[]> producer, List<Step> steps) {
-        producer.beginTransaction();
-        for (Step step : steps) {
-            for (ProducerRecord<byte[], byte[]> record : step.records()) {
-                producer.send(record); // A failed send fails the commit.
-            }
-        }
-        producer.commitTransaction();
-        return steps.stream().map(Step::row).toList();
-    }
-
-    static List<List<DeadLetter>> batches(List<DeadLetter> letters, int rows) {
-        return batches(letters, rows, LetterTransactions::weight);
-    }
-
-    private static long weight(DeadLetter letter) {
-        return letter.value().length() + letter.headers().sizeInBytes();
-    }
-
-    private static List<List<DeadLetter>> batches(
-            List<DeadLetter> letters, int rows, ToLongFunction<DeadLetter> weight) {
-        List<List<DeadLetter>> batches = new ArrayList<>();
-        List<DeadLetter> batch = new ArrayList<>();
+    private List<DeadLetter> firstBatch(List<DeadLetter> letters) {
+        int rows = 0;
         long bytes = 0;
         for (DeadLetter letter : letters) {
-            long size = weight.applyAsLong(letter);
-            if (!batch.isEmpty() && (batch.size() == rows || bytes + size > BATCH_BYTES)) {
-                batches.add(batch);
-                batch = new ArrayList<>();
-                bytes = 0;
+            bytes += payloadBytes.applyAsLong(letter) + letter.headers().sizeInBytes();
+            if (rows == batchRows || (rows > 0 && bytes > BATCH_BYTES)) {
+                break;
             }
-            batch.add(letter);
-            bytes += size;
+            rows++;
         }
-        if (!batch.isEmpty()) {
-            batches.add(batch);
-        }
-        return batches;
-    }
-
-    private Map<String, Object> settings(String x) {
-        Map<String, Object> settings = KeyPartitions.producerSettings(config);
-        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, topics.namespace().replayTransactionalId(x));
-        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
-        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxRequestBytes);
-        // A batch, or the one record that is larger than any.
-        settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(4 * BATCH_BYTES, 2L * maxRequestBytes));
-        return settings;
+        return letters.subList(0, rows);
     }
 
     private static boolean isFenced(KafkaException failed) {
@@ -202,11 +156,6 @@ final class LetterTransactions {
     }
 
     private static boolean isCausedBy(Throwable failed, Class<? extends KafkaException> type) {
-        for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            if (type.isInstance(cause)) {
-                return true;
-            }
-        }
-        return false;
+        return Failures.causes(failed).anyMatch(type::isInstance);
     }
 }

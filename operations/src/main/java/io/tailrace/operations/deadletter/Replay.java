@@ -152,6 +152,16 @@ public final class Replay {
                     : new Row(letter, Outcome.NEWER_DELIVERED, objection.get()).with(seen);
         }
 
+        /** The same with another outcome. */
+        Row as(Outcome other) {
+            return new Row(letter, other, because, newer);
+        }
+
+        static Row foreign(DeadLetter letter) {
+            String why = "source %s is not one of the configuration's".formatted(letter.source());
+            return new Row(letter, Outcome.NOT_FOUND, why);
+        }
+
         static Row malformed(DeadLetter letter) {
             return new Row(
                     letter,
@@ -191,6 +201,10 @@ public final class Replay {
 
         Report(Order order, List<Row> rows, int remaining, Ending ending) {
             this(order, rows, remaining, ending, "");
+        }
+
+        static Report complete(Order order, List<Row> rows) {
+            return new Report(order, rows, 0, Ending.COMPLETE);
         }
 
         /** What was done is told, whatever failed after it; if nothing was, the failure is all there is to tell. */

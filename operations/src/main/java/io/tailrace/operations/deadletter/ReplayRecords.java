@@ -2,7 +2,6 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.LetterIds;
-import io.tailrace.contract.OneLine;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -10,11 +9,13 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.Sender;
 import io.tailrace.operations.deadletter.Replay.Order;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a replay writes: the letter itself to the retry topic, a tombstone to the dead letter topic. What is cleared goes nowhere, and of a
@@ -71,8 +72,7 @@ final class ReplayRecords {
             headers.put(
                     HeaderName.TURN, letter.headers().number(HeaderName.TURN).orElse(0));
         }
-        byte[] key = Bytes.utf8(letter.orderingKey().orElse(letter.rowId())).array();
-        return new ProducerRecord<>(topics.retry(letter.x()), null, key, null, KafkaHeaders.to(headers.build()));
+        return toRetry(letter, null, headers.build());
     }
 
     /** As {@link #clear}; and if the key of the row stopped at it, the router lets the key go on. */
@@ -108,8 +108,7 @@ final class ReplayRecords {
                 .put(HeaderName.TURN, letter.headers().number(HeaderName.TURN).orElse(0))
                 .put(HeaderName.SEQ, letter.headers().text(HeaderName.SEQ).orElse(""))
                 .build();
-        byte[] key = Bytes.utf8(letter.orderingKey().orElse(letter.rowId())).array();
-        return new ProducerRecord<>(topics.retry(letter.x()), null, key, null, KafkaHeaders.to(headers));
+        return toRetry(letter, null, headers);
     }
 
     /** Who asks that the row of a command be pending again: the row and the records that follow do not say it. */
@@ -123,22 +122,22 @@ final class ReplayRecords {
         String why = order.why().isEmpty() ? "" : " why=" + order.why();
         String line = "%s: of=%s row=%s reason=%s by=%s%s"
                 .formatted(what, letter.x(), letter.rowId(), letter.reason(), order.by(), why);
-        return new ProducerRecord<>(
-                topics.operations(),
-                0,
-                Bytes.utf8(key).array(),
-                Bytes.utf8(OneLine.whole(line)).array());
+        return Sender.note(topics, key, line);
     }
 
     private ProducerRecord<byte[], byte[]> replay(DeadLetter letter) {
-        String key = letter.orderingKey().orElse(letter.rowId());
+
         // A dead letter's value is never null, because null would be its tombstone; here it is what the row holds, or
         // nothing.
         byte[] value = letter.payload() != DeadLetter.Payload.INLINE
                 ? null
                 : letter.value().array();
-        return new ProducerRecord<>(
-                topics.retry(letter.x()), null, Bytes.utf8(key).array(), value, KafkaHeaders.to(headers(letter)));
+        return toRetry(letter, value, headers(letter));
+    }
+
+    private ProducerRecord<byte[], byte[]> toRetry(DeadLetter letter, byte @Nullable [] value, Headers headers) {
+        byte[] key = Bytes.utf8(letter.orderingKey().orElse(letter.rowId())).array();
+        return new ProducerRecord<>(topics.retry(letter.x()), null, key, value, KafkaHeaders.to(headers));
     }
 
     /** Reason, errors and first failure stay until the row succeeds or fails anew; attempts and waits begin again. */

@@ -44,17 +44,6 @@ public record Selection(
         }
     }
 
-    /** Of any time. */
-    public Selection(
-            Set<String> rowIds,
-            Optional<String> reason,
-            Optional<String> name,
-            Optional<String> orderingKey,
-            Set<String> sources,
-            int limit) {
-        this(rowIds, reason, name, orderingKey, sources, limit, TimeWindow.ALWAYS);
-    }
-
     /** Of all sources. */
     public Selection(
             Set<String> rowIds,
@@ -62,7 +51,7 @@ public record Selection(
             Optional<String> name,
             Optional<String> orderingKey,
             int limit) {
-        this(rowIds, reason, name, orderingKey, Set.of(), limit);
+        this(rowIds, reason, name, orderingKey, Set.of(), limit, TimeWindow.ALWAYS);
     }
 
     /** The same of these sources alone, as {@code ce_source} names them; none for all. */
@@ -85,13 +74,8 @@ public record Selection(
         return new Selection(rowIds, Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
     }
 
-    /**
-     * Selects exactly the letters that this selection has found, and none that gets one of their row ids later.
-     *
-     * @param found not empty
-     * @throws OperationFailed when a row id names several of them
-     */
-    Selection narrowedTo(List<DeadLetter> found) {
+    /** @throws OperationFailed when a row id of this selection names several of the letters */
+    void requireUnambiguous(List<DeadLetter> found) {
         found.stream().collect(Collectors.groupingBy(DeadLetter::rowId)).forEach((rowId, letters) -> {
             if (letters.size() > 1 && rowIds.contains(rowId)) {
                 throw new OperationFailed(
@@ -99,7 +83,11 @@ public record Selection(
                                 .formatted(letters.size(), letters.get(0).x(), rowId, rowId));
             }
         });
-        return ofRows(found.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
+    }
+
+    /** Exactly these letters, at least one, and none that gets one of their row ids later. */
+    static Selection of(List<DeadLetter> letters) {
+        return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
     }
 
     boolean takes(DeadLetter letter) {

@@ -1,18 +1,24 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.Clients;
 import io.tailrace.broker.CompactedTopic;
 import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.LetterLog;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.Database;
 import io.tailrace.operations.OperationFailed;
 import io.tailrace.operations.command.Command;
 import io.tailrace.operations.command.Commands;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.HaltedKeys;
 import io.tailrace.operations.deadletter.Halts;
+import io.tailrace.operations.deadletter.LetterTopic;
+import io.tailrace.operations.deadletter.Selection;
+import io.tailrace.postgres.Sql;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +32,8 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -44,6 +52,16 @@ public final class Status {
     public static final String HALTED_KEYS = "haltedKeys";
 
     private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+    private static final String SLOT_STATE = """
+            SELECT slot_name, active, wal_status, confirmed_flush_lsn::text,
+                   pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn)::bigint,
+                   pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn)::bigint, safe_wal_size,
+                   to_jsonb(s) ->> 'failover'
+            FROM pg_replication_slots s WHERE slot_name = ?""";
+
+    private static final String DUE =
+            "SELECT count(*) FROM %s WHERE status = 'PENDING' AND run_at <= now() AND coalesce(not_before, run_at) <= now()";
 
     private final TailraceConfig config;
     private final KafkaConfig kafka;
@@ -168,7 +186,7 @@ public final class Status {
                 .toList();
         kafkaProblem.ifPresent(problems::add);
         Looking looking = new Looking(problems);
-        List<Lag> lags = looking.at(LAGS, noKafka, () -> new GroupLags(config, kafka).read(), List.of());
+        List<Lag> lags = looking.at(LAGS, noKafka, this::lags, List.of());
         Map<String, Map<String, Long>> deadLetters = new TreeMap<>();
         long halted = 0;
         for (String x : everyX()) {
@@ -195,14 +213,61 @@ public final class Status {
         Optional<String> noSource = problem.map(
                 said -> said.contains("does not answer") ? "PostgreSQL does not answer" : "PostgreSQL cannot be used");
         Looking looking = new Looking(problems);
-        SourceProbe probe = new SourceProbe(one);
+
         return new OfSource(
                 one.source().name(),
-                looking.at(SLOT, noSource, probe::slot, Optional.empty()),
+                looking.at(SLOT, noSource, () -> slot(one), Optional.empty()),
                 looking.at(POSITION, noKafka, () -> position(one.slot()), Optional.empty()),
                 looking.at(COMMANDS, noSource, () -> new Commands(one.source()).count(Optional.empty()), Map.of()),
-                looking.at(COMMANDS, noSource, probe::dueCommands, 0L),
+                looking.at(COMMANDS, noSource, () -> dueCommands(one.source()), 0L),
                 looking.unknown);
+    }
+
+    private static Optional<SlotState> slot(TailraceConfig one) {
+        Sql.RowMapper<SlotState> state = row -> new SlotState(
+                row.getString(1),
+                row.getBoolean(2),
+                row.getString(3),
+                Optional.ofNullable(row.getString(4)),
+                row.getLong(5),
+                row.getLong(6),
+                Optional.ofNullable(row.getObject(7, Long.class)),
+                Optional.ofNullable(row.getString(8)).map(Boolean::valueOf));
+
+        return new Database(one.source())
+                .call("looking at the slot", connection -> Sql.first(connection, SLOT_STATE, state, one.slot()));
+    }
+
+    private static long dueCommands(SourceConfig source) {
+        String sql = DUE.formatted(source.tables().qualified(source.tables().internalCommand()));
+        return new Database(source).one("counting due commands", sql, row -> row.getLong(1));
+    }
+
+    private List<Lag> lags() {
+        List<Lag> lags = new ArrayList<>();
+        try (Admin admin = Clients.admin(kafka)) {
+            for (SourceConfig source : config.sources()) {
+                String reader = config.sources().size() == 1 ? "executor" : "executor of " + source.name();
+                lags.addAll(lags(admin, reader, config.namespace().executorGroup(Topics.COMMANDS, source.name())));
+                for (String x : config.subscriptionNames()) {
+                    lags.addAll(
+                            lags(admin, reader + " of " + x, config.namespace().executorGroup(x, source.name())));
+                }
+            }
+            lags.addAll(lags(admin, "router", config.namespace().routerApplicationId()));
+        }
+        return lags;
+    }
+
+    private static List<Lag> lags(Admin admin, String reader, String group) {
+        var committed = Ask.committed(admin, group);
+        var ends = Ask.offsets(admin, committed.keySet(), OffsetSpec.latest());
+        Map<String, Long> byTopic = new TreeMap<>();
+        committed.forEach((partition, at) -> byTopic.merge(
+                partition.topic(), Math.max(0, ends.getOrDefault(partition, 0L) - at.offset()), Long::sum));
+        return byTopic.entrySet().stream()
+                .map(topic -> new Lag(reader, topic.getKey(), topic.getValue()))
+                .toList();
     }
 
     private Optional<Position> position(String slot) {
@@ -213,8 +278,7 @@ public final class Status {
 
     private List<DeadLetter> deadLetters(String x) {
         CompactedTopic topic = new CompactedTopic(kafka, config.topicNames().deadLetters(x));
-        return LetterLog.read(topic, x, PATIENCE, live -> Optional.of(DeadLetter.headOf(x, live)))
-                .live(DeadLetter::withKey);
+        return new LetterTopic(topic, x, PATIENCE).withoutPayloads(Selection.ALL);
     }
 
     private static Map<String, Long> byReason(List<DeadLetter> letters) {

@@ -1,47 +1,35 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.Sender;
 import io.tailrace.operations.StoredEvent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InterruptException;
 
 /** Sends events that have an inbox row to the executors of one subscription, as a lane would. Used by one thread. */
 public final class Redeliveries implements AutoCloseable {
-
-    private static final int MAX_BLOCK_MS = 30_000;
 
     /** Payloads that are sent before the next are read. */
     private static final int BATCH_BYTES = 8 << 20;
 
     private final TailraceConfig config;
     private final String subscription;
-    private final KafkaProducer<byte[], byte[]> producer;
+    private final Sender sender;
     private final List<ProducerRecord<byte[], byte[]>> batch = new ArrayList<>();
     private long bytes;
 
-    /** Opens a producer. */
     public Redeliveries(TailraceConfig config, String subscription) {
         this.config = config;
         this.subscription = subscription;
-        this.producer = Clients.producer(settings());
+        this.sender = new Sender(config);
     }
 
     /** Queues an event. A pending row without its event becomes a dead letter. */
@@ -56,35 +44,14 @@ public final class Redeliveries implements AutoCloseable {
 
     /** Sends the queued events and waits for the broker. */
     public void flush() {
-        send(producer, batch);
+        sender.write(batch);
         batch.clear();
         bytes = 0;
     }
 
     @Override
     public void close() {
-        producer.close();
-    }
-
-    private Map<String, Object> settings() {
-        Map<String, Object> settings = KeyPartitions.producerSettings(config);
-        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
-        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        return settings;
-    }
-
-    private static void send(KafkaProducer<byte[], byte[]> producer, List<ProducerRecord<byte[], byte[]>> records) {
-        List<Future<RecordMetadata>> sent = new ArrayList<>();
-        records.forEach(record -> sent.add(producer.send(record)));
-        try {
-            for (Future<RecordMetadata> each : sent) {
-                each.get();
-            }
-        } catch (ExecutionException failed) {
-            throw new KafkaException("events could not be sent again", failed.getCause());
-        } catch (InterruptedException stopping) {
-            throw new InterruptException(stopping);
-        }
+        sender.close();
     }
 
     private ProducerRecord<byte[], byte[]> record(InboxRow row, Optional<StoredEvent> event) {

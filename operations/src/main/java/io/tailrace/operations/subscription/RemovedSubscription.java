@@ -5,7 +5,6 @@ import io.tailrace.broker.Clients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.KeyPartitions;
-import io.tailrace.contract.OneLine;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -17,27 +16,20 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.operations.Database;
 import io.tailrace.operations.OperationFailed;
-import io.tailrace.operations.OperationNotes;
-import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.Sender;
 import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.LetterTopic;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Selection;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.util.ArrayList;
+import io.tailrace.postgres.Sql;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Deletes what is left of a subscription that was removed from the configuration. Every step can be repeated, so a second run finishes one
@@ -94,22 +86,22 @@ public final class RemovedSubscription {
             own = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))
                     .filter(topic -> exists(admin, topic))
                     .toList();
-            String retry = topics.retry(Topics.EVENTS);
-            partitions = Objects.requireNonNull(
-                            Ask.await(admin.describeTopics(List.of(retry)).allTopicNames())
-                                    .get(retry))
-                    .partitions()
-                    .size();
+            partitions =
+                    Ask.partitions(admin, List.of(topics.retry(Topics.EVENTS))).size();
         }
         Found found = new Found(
                 count(TableNames.DELIVERY, OPEN),
                 count("pause", "subscription = ?"),
-                own.contains(topics.deadLetters(name)) ? letters().size() : 0,
+                own.contains(topics.deadLetters(name))
+                        ? new LetterTopic(config, name)
+                                .withoutPayloads(Selection.ALL)
+                                .size()
+                        : 0,
                 own);
         if (order.dryRun()) {
             return found;
         }
-        try (OperationNotes notes = new OperationNotes(config)) {
+        try (Sender notes = new Sender(config)) {
             notes.write(List.of(note(order)));
             config.sources().forEach(this::clearTables);
             notes.write(requests(KeyPartitions.original(config, partitions)));
@@ -123,10 +115,7 @@ public final class RemovedSubscription {
     /** A listing would omit a topic that ACLs hide. */
     private boolean exists(Admin admin, String topic) {
         try {
-            Ask.await(admin.describeTopics(List.of(topic)).allTopicNames());
-            return true;
-        } catch (UnknownTopicOrPartitionException missing) {
-            return false;
+            return Ask.existing(admin, List.of(topic)).containsKey(topic);
         } catch (TopicAuthorizationException hidden) {
             String grant = KafkaErrors.grant(config.kafka().bootstrapServers(), "Describe", "--topic " + topic);
             throw new StartRefused("ACLs hide topic %s, so nothing was deleted. %s".formatted(topic, grant));
@@ -136,8 +125,7 @@ public final class RemovedSubscription {
     private void refuseIfRunning(Admin admin) {
         // The listing omits groups that ACLs hide. Asking for such a group by name fails instead.
         for (SourceConfig source : config.sources()) {
-            String group = config.namespace().executorGroup(name, source.name());
-            Ask.await(admin.listConsumerGroupOffsets(group).all());
+            Ask.committed(admin, config.namespace().executorGroup(name, source.name()));
         }
         String prefix = config.namespace().executorGroup(name, "");
         for (var group : Ask.await(admin.listGroups().all())) {
@@ -157,15 +145,7 @@ public final class RemovedSubscription {
         for (SourceConfig source : config.sources()) {
             String sql =
                     "SELECT count(*) FROM %s WHERE %s".formatted(source.tables().qualified(table), condition);
-            rows += new Database(source).call("counting rows of subscription " + name, connection -> {
-                try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                    statement.setString(1, name);
-                    try (ResultSet count = statement.executeQuery()) {
-                        count.next();
-                        return count.getLong(1);
-                    }
-                }
-            });
+            rows += new Database(source).one("counting rows of subscription " + name, sql, row -> row.getLong(1), name);
         }
         return rows;
     }
@@ -175,24 +155,11 @@ public final class RemovedSubscription {
         new Database(source).call("forgetting subscription " + name, connection -> {
             int cancelled;
             do {
-                cancelled = update(connection, CANCEL.formatted(tables.qualified(TableNames.DELIVERY), OPEN));
+                cancelled = Sql.run(connection, CANCEL.formatted(tables.qualified(TableNames.DELIVERY), OPEN), name);
             } while (cancelled > 0);
-            return update(connection, "DELETE FROM %s WHERE subscription = ?".formatted(tables.qualified("pause")));
+            return Sql.run(
+                    connection, "DELETE FROM %s WHERE subscription = ?".formatted(tables.qualified("pause")), name);
         });
-    }
-
-    private int update(Connection connection, String sql) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setString(1, name);
-            return statement.executeUpdate();
-        }
-    }
-
-    private List<DeadLetter> letters() {
-        return new DeadLetters(config)
-                .heads(name, Selection.ALL).stream()
-                        .map(DeadLetters.Head::letter)
-                        .toList();
     }
 
     private void clearLetters(Replay.Order order) {
@@ -205,11 +172,7 @@ public final class RemovedSubscription {
 
     private ProducerRecord<byte[], byte[]> note(Replay.Order order) {
         String line = "forgotten: subscription=%s by=%s why=%s".formatted(name, order.by(), order.why());
-        return new ProducerRecord<>(
-                topics.operations(),
-                0,
-                Bytes.utf8("forgotten/" + name + "/" + order.id()).array(),
-                Bytes.utf8(OneLine.whole(line)).array());
+        return Sender.note(topics, "forgotten/" + name + "/" + order.id(), line);
     }
 
     /** One for each task. Its key hashes to the task's partition, because the task repeats the request under that key. */
@@ -219,15 +182,14 @@ public final class RemovedSubscription {
                 .put(HeaderName.CONTROL, "forget")
                 .put(HeaderName.SUBSCRIPTION, name)
                 .build();
-        Map<Integer, byte[]> keys = new HashMap<>();
-        for (int n = 0; keys.size() < partitions; n++) {
+        String topic = topics.retry(Topics.EVENTS);
+        Map<Integer, ProducerRecord<byte[], byte[]>> requests = new HashMap<>();
+        for (int n = 0; requests.size() < partitions; n++) {
             byte[] key = Bytes.utf8("forget-" + n).array();
-            keys.putIfAbsent(Utils.toPositive(Utils.murmur2(key)) % partitions, key);
+            requests.putIfAbsent(
+                    KeyPartitions.of(key, partitions),
+                    new ProducerRecord<>(topic, null, key, null, KafkaHeaders.to(headers)));
         }
-        List<ProducerRecord<byte[], byte[]>> requests = new ArrayList<>();
-        keys.values()
-                .forEach(key -> requests.add(
-                        new ProducerRecord<>(topics.retry(Topics.EVENTS), null, key, null, KafkaHeaders.to(headers))));
-        return requests;
+        return List.copyOf(requests.values());
     }
 }

@@ -9,7 +9,6 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.Database;
@@ -29,7 +28,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
@@ -93,12 +91,11 @@ public final class Rerun {
         if (round < 1) {
             throw new IllegalArgumentException("round must be 1 or more, is " + round);
         }
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+
         return new Database(config.source()).call("rerunning events", connection -> {
             RerunRows rows = new RerunRows(connection, config, subscription.name(), round);
             Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
-            try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings);
+            try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(ClientSettings.consumer(config.kafka()));
                     Redeliveries out = dryRun ? null : new Redeliveries(config, subscription.name())) {
                 List<TopicPartition> partitions = partitions(consumer);
                 Map<TopicPartition, Long> firsts = consumer.beginningOffsets(partitions);
@@ -222,10 +219,7 @@ public final class Rerun {
                     new Place(headers.smallNumber(HeaderName.SEQ).orElse(-1), record.offset()),
                     0,
                     false);
-            return Optional.of(new Event(
-                    row,
-                    new StoredEvent(
-                            headers.withoutDelivery(), record.value() == null ? null : Bytes.of(record.value()))));
+            return StoredEvent.of(record).map(content -> new Event(row, content));
         } catch (IllegalArgumentException malformed) {
             return Optional.empty();
         }

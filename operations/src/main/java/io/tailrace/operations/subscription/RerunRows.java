@@ -3,11 +3,10 @@ package io.tailrace.operations.subscription;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -75,59 +74,34 @@ final class RerunRows {
 
     /** Counts events first handled in the window whose raw record lies before its partition's first offset. */
     long expired(List<Long> firstOffsets, TimeWindow window) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(EXPIRED.formatted(table))) {
-            statement.setArray(1, connection.createArrayOf("bigint", firstOffsets.toArray()));
-            statement.setString(2, subscription);
-            statement.setString(3, source);
-            statement.setLong(4, window.since().getEpochSecond());
-            statement.setLong(5, window.until().getEpochSecond() + 1);
-            try (ResultSet row = statement.executeQuery()) {
-                row.next();
-                return row.getLong(1);
-            }
-        }
+        Array firsts = connection.createArrayOf("bigint", firstOffsets.toArray());
+        long since = window.since().getEpochSecond();
+        long until = window.until().getEpochSecond() + 1;
+        return Sql.one(
+                connection,
+                EXPIRED.formatted(table),
+                row -> row.getLong(1),
+                firsts,
+                subscription,
+                source,
+                since,
+                until);
     }
 
     private Map<UUID, State> query(String sql, List<InboxRow> events) throws SQLException {
-        Map<UUID, State> states = new HashMap<>();
-        try (PreparedStatement statement = connection.prepareStatement(sql.formatted(table))) {
-            statement.setString(1, subscription);
-            statement.setString(2, source);
-            statement.setInt(3, round);
-            statement.setArray(
-                    4,
-                    connection.createArrayOf(
-                            "uuid", events.stream().map(InboxRow::id).toArray()));
-            statement.setArray(
-                    5,
-                    connection.createArrayOf(
-                            "text", events.stream().map(InboxRow::name).toArray()));
-            statement.setArray(
-                    6,
-                    connection.createArrayOf(
-                            "text", events.stream().map(InboxRow::orderingKey).toArray()));
-            statement.setArray(
-                    7,
-                    connection.createArrayOf(
-                            "integer",
-                            events.stream().map(InboxRow::rawPartition).toArray()));
-            statement.setArray(
-                    8,
-                    connection.createArrayOf(
-                            "bigint", events.stream().map(InboxRow::rawOffset).toArray()));
-            statement.setArray(
-                    9,
-                    connection.createArrayOf(
-                            "bigint",
-                            events.stream().map(row -> row.place().packed()).toArray()));
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    states.put(
-                            rows.getObject(1, UUID.class),
-                            new State(Rerun.Outcome.valueOf(rows.getString(3)), rows.getInt(2)));
-                }
-            }
-        }
-        return states;
+        return Sql.map(
+                connection,
+                sql.formatted(table),
+                UUID.class,
+                row -> new State(Rerun.Outcome.valueOf(row.getString(3)), row.getInt(2)),
+                subscription,
+                source,
+                round,
+                Sql.array(connection, "uuid", events, InboxRow::id),
+                Sql.array(connection, "text", events, InboxRow::name),
+                Sql.array(connection, "text", events, InboxRow::orderingKey),
+                Sql.array(connection, "integer", events, InboxRow::rawPartition),
+                Sql.array(connection, "bigint", events, InboxRow::rawOffset),
+                Sql.array(connection, "bigint", events, row -> row.place().packed()));
     }
 }

@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,16 +35,11 @@ public final class DeadRows {
     public long giveUpOlderThan(Connection connection, Duration age, Waiting waiting) throws SQLException {
         AtomicLong rows = new AtomicLong();
         Sweep.over(connection, table, waiting, stretch -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(OLD.formatted(stretch.table(), Sweep.ROWS))) {
-                statement.setString(1, stretch.after());
-                statement.setString(2, stretch.before());
-                statement.setLong(3, age.toMillis());
-                int changed = statement.executeUpdate();
-                rows.addAndGet(changed);
-                // What is changed is not found again: the stretch is asked from its beginning until nothing is left.
-                return changed == Sweep.ROWS ? Optional.of(stretch.after()) : Optional.empty();
-            }
+            String sql = OLD.formatted(stretch.table(), Sweep.ROWS);
+            int changed = Sql.run(connection, sql, stretch.after(), stretch.before(), age.toMillis());
+            rows.addAndGet(changed);
+            // What is changed is not found again: the stretch is asked from its beginning until nothing is left.
+            return changed == Sweep.ROWS ? Optional.of(stretch.after()) : Optional.empty();
         });
         return rows.get();
     }

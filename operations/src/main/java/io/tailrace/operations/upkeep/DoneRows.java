@@ -4,12 +4,13 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.upkeep.EngineRead.Mark;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -108,12 +109,8 @@ public final class DoneRows {
     /** Deletes the insert times of events that are gone, also of those whose partition was dropped. */
     public static void deleteInsertTimes(Connection connection, TableNames names, Waiting waiting) throws SQLException {
         Sweep.over(connection, names.qualified("dated_event"), waiting, stretch -> {
-            try (PreparedStatement statement = connection.prepareStatement(
-                    DELETE_INSERT_TIMES.formatted(stretch.table(), names.qualified(names.outbox())))) {
-                statement.setString(1, stretch.after());
-                statement.setString(2, stretch.before());
-                statement.executeUpdate();
-            }
+            String sql = DELETE_INSERT_TIMES.formatted(stretch.table(), names.qualified(names.outbox()));
+            Sql.run(connection, sql, stretch.after(), stretch.before());
             return Optional.empty();
         });
     }
@@ -123,12 +120,7 @@ public final class DoneRows {
         return label;
     }
 
-    private record Found(List<String> places, List<UUID> ids) {
-
-        Found part(int from, int to) {
-            return new Found(places.subList(from, to), ids.subList(from, to));
-        }
-    }
+    private record Found(String ctid, UUID id) {}
 
     /**
      * Deletes them; a stop leaves the rest.
@@ -142,12 +134,11 @@ public final class DoneRows {
             throws SQLException {
         AtomicLong deleted = new AtomicLong();
         Sweep.over(connection, table, waiting, stretch -> {
-            List<String> places = new ArrayList<>();
-            Found found = find(connection, stretch, age, read, kept, places);
-            if (!found.ids().isEmpty()) {
-                deleted.addAndGet(deleteInSteps(connection, stretch, found, age, read, waiting));
-            }
-            return last(places);
+            List<Found> found = find(connection, stretch, age, read);
+            List<Found> unneeded =
+                    found.stream().filter(row -> !kept.contains(row.id())).toList();
+            deleted.addAndGet(deleteInSteps(connection, stretch, unneeded, age, read, waiting));
+            return Sweep.last(found, Found::ctid);
         });
         return deleted.get();
     }
@@ -156,53 +147,27 @@ public final class DoneRows {
     public long count(Connection connection, Duration age, Mark read, Waiting waiting) throws SQLException {
         AtomicLong counted = new AtomicLong();
         Sweep.over(connection, table, waiting, stretch -> {
-            List<String> places = new ArrayList<>();
-            counted.addAndGet(
-                    find(connection, stretch, age, read, Set.of(), places).ids().size());
-            return last(places);
+            List<Found> found = find(connection, stretch, age, read);
+            counted.addAndGet(found.size());
+            return Sweep.last(found, Found::ctid);
         });
         return counted.get();
     }
 
-    private static Optional<String> last(List<String> places) {
-        return places.size() == Sweep.ROWS ? Optional.of(places.get(places.size() - 1)) : Optional.empty();
-    }
-
-    /** @param places of all that were found, also of those that stay */
-    private Found find(
-            Connection connection, Stretch stretch, Duration age, Mark read, Set<UUID> kept, List<String> places)
-            throws SQLException {
-        Found found = new Found(new ArrayList<>(), new ArrayList<>());
-        String sql = FIND.formatted(stretch.table(), id, condition, READ, Sweep.ROWS);
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setString(1, stretch.after());
-            statement.setString(2, stretch.before());
-            fill(statement, 3, age, read);
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    UUID row = rows.getObject(2, UUID.class);
-                    places.add(rows.getString(1));
-                    if (!kept.contains(row)) {
-                        found.places().add(rows.getString(1));
-                        found.ids().add(row);
-                    }
-                }
-            }
-        }
-        return found;
-    }
-
     /** Triggers and foreign keys of the application may make a row slow: what takes too long is tried again with half the rows. */
     private long deleteInSteps(
-            Connection connection, Stretch stretch, Found found, Duration age, Mark read, Waiting waiting)
+            Connection connection, Sweep.Stretch stretch, List<Found> found, Duration age, Mark read, Waiting waiting)
             throws SQLException {
-        int all = found.ids().size();
+        String sql = DELETE.formatted(stretch.table(), id, condition, READ);
+        int all = found.size();
         int from = 0;
         long deleted = 0;
         while (from < all) {
             int to = Math.min(from + step, all);
             try {
-                deleted += delete(connection, stretch, found.part(from, to), age, read);
+                Array ctids = Sql.array(connection, "text", found.subList(from, to), Found::ctid);
+                Array ids = Sql.array(connection, "uuid", found.subList(from, to), Found::id);
+                deleted += Sql.run(connection, sql, parameters(ctids, ids, age, read));
                 from = to;
             } catch (SQLException failed) {
                 if (NO_REPLICA_IDENTITY.equals(failed.getSQLState()) && setReplicaIdentity(connection)) {
@@ -222,32 +187,23 @@ public final class DoneRows {
 
     /** A new partition has none, and needs one if another tool publishes its deletes. Returns whether a table was changed. */
     private boolean setReplicaIdentity(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT " + schema + ".set_replica_identity()");
-                ResultSet changed = statement.executeQuery()) {
-            return changed.next();
-        }
+        return Sql.first(connection, "SELECT " + schema + ".set_replica_identity()", row -> true)
+                .isPresent();
     }
 
-    private int delete(Connection connection, Stretch stretch, Found found, Duration age, Mark read)
+    private List<Found> find(Connection connection, Sweep.Stretch stretch, Duration age, Mark read)
             throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement(DELETE.formatted(stretch.table(), id, condition, READ))) {
-            statement.setArray(
-                    1, connection.createArrayOf("text", found.places().toArray()));
-            statement.setArray(2, connection.createArrayOf("uuid", found.ids().toArray()));
-            fill(statement, 3, age, read);
-            return statement.executeUpdate();
-        }
+        String sql = FIND.formatted(stretch.table(), id, condition, READ, Sweep.ROWS);
+        Object[] parameters = parameters(stretch.after(), stretch.before(), age, read);
+        return Sql.list(connection, sql, row -> new Found(row.getString(1), row.getObject(2, UUID.class)), parameters);
     }
 
-    private void fill(PreparedStatement statement, int first, Duration age, Mark read) throws SQLException {
-        int at = first;
-        for (int i = 0; i < ages; i++) {
-            statement.setLong(at++, age.toMillis());
-        }
-        if (name.isPresent()) {
-            statement.setString(at++, name.get());
-        }
-        statement.setString(at, Long.toString(read.xmin()));
+    /** Two parameters that select rows, and then those of the conditions. */
+    private Object[] parameters(Object first, Object second, Duration age, Mark read) {
+        List<Object> all = new ArrayList<>(List.of(first, second));
+        all.addAll(Collections.nCopies(ages, age.toMillis()));
+        name.ifPresent(all::add);
+        all.add(Long.toString(read.xmin()));
+        return all.toArray();
     }
 }

@@ -1,10 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,21 +41,15 @@ public final class EngineRead {
      * @return this moment; empty when that takes too long, when there is no slot, or when a stop comes
      */
     public Optional<Mark> all(Connection connection, Duration patience, Waiting waiting) throws SQLException {
-        long xmin;
-        String lsn;
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(MARK)) {
-            row.next();
-            xmin = row.getLong(1);
-            lsn = row.getString(2);
-        }
+        record Now(long xmin, String lsn) {}
+        Now now = Sql.one(connection, MARK, row -> new Now(row.getLong(1), row.getString(2)));
         long deadline = System.nanoTime() + patience.toNanos();
-        while (!isConfirmed(connection, lsn)) {
+        while (!Sql.isTrue(connection, CONFIRMED, now.lsn(), slot)) {
             if (System.nanoTime() - deadline > 0 || !waiting.forTime(LOOK_AGAIN)) {
                 return Optional.empty();
             }
         }
-        return Optional.of(new Mark(xmin));
+        return Optional.of(new Mark(now.xmin()));
     }
 
     /**
@@ -70,20 +62,9 @@ public final class EngineRead {
         if (first.isEmpty()) {
             return first;
         }
-        try (Statement statement = connection.createStatement()) {
-            // Writes a commit record, so that the second mark lies after the start of a new slot.
-            statement.execute("SELECT pg_current_xact_id()");
-        }
-        return all(connection, patience, waiting).isPresent() ? first : Optional.empty();
-    }
 
-    private boolean isConfirmed(Connection connection, String lsn) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(CONFIRMED)) {
-            statement.setString(1, lsn);
-            statement.setString(2, slot);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
+        // Writes a commit record, so that the second mark lies after the start of a new slot.
+        Sql.run(connection, "SELECT pg_current_xact_id()");
+        return all(connection, patience, waiting).isPresent() ? first : Optional.empty();
     }
 }

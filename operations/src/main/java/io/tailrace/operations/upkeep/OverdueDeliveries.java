@@ -1,24 +1,37 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.broker.RecordsByOffset;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.Redeliveries;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Events that one subscription should have handled long ago, and dead ones of which nobody knows that their letter was written. The rows are
- * only read.
+ * Overdue events of a subscription, sent to its executors as a lane would release them: read again from where they were captured or, if
+ * that is gone, from the outbox, unless secrets were taken out of it. If that has it no more either, the row is buried: nobody can run it
+ * any more, and its key must go on. The claim decides, as ever: a turn that was settled meanwhile is not run, and what stands behind
+ * another row waits. Used by one thread.
  */
-public final class OverdueDeliveries {
+public final class OverdueDeliveries extends OverdueTable {
 
     /** Null is passed over by greatest. */
     private static final String DUE = "greatest(%1$s.not_before, %1$s.created_at)";
@@ -26,7 +39,7 @@ public final class OverdueDeliveries {
     private static final String WAITS =
             "(coalesce(%1$s.claimed_until >= clock_timestamp(), false) OR %1$s.hold IS NOT NULL)";
 
-    private static final OverdueTable.Words WORDS = new OverdueTable.Words(
+    private static final Words WORDS = new Words(
             "event_id",
             "(%1$s.subscription, %1$s.source, %1$s.ordering_key)",
             DUE,
@@ -38,60 +51,64 @@ public final class OverdueDeliveries {
                 r.status = 'DEAD'
             """;
 
-    private final String table;
-    private final OverdueTable overdueRows;
+    /** Locks some of them. One that is locked is being run, or changed: it is passed over. */
+    private static final String SOME = " LIMIT " + Sweep.ROWS + " FOR UPDATE OF r SKIP LOCKED";
 
-    /**
-     * Of one subscription.
-     *
-     * @param source whose events, as {@code ce_source} says
-     */
-    public OverdueDeliveries(TableNames names, String subscription, String source) {
-        this.table = names.qualified(TableNames.DELIVERY);
-        this.overdueRows = new OverdueTable(table, WORDS, List.of(subscription, source));
+    private static final Map<String, HeaderName> ORIGIN = new LinkedHashMap<>();
+
+    static {
+        ORIGIN.put("tenant_id", HeaderName.CE_TENANTID);
+        ORIGIN.put("user_id", HeaderName.CE_USERID);
+        ORIGIN.put("user_roles", HeaderName.CE_USERROLES);
+        ORIGIN.put("correlation_id", HeaderName.CE_CORRELATIONID);
+        ORIGIN.put("causation_id", HeaderName.CE_CAUSATIONID);
+        ORIGIN.put("traceparent", HeaderName.TRACEPARENT);
     }
 
-    /** Takes some of them. */
-    @FunctionalInterface
-    public interface Taker {
-        void take(List<InboxRow> rows) throws SQLException;
+    /** Two rows of one id are two events, and nobody knows which one was meant. */
+    private static final String READ = """
+            SELECT o.*, floor(extract(epoch FROM o.occurred_at) * 1000)::bigint AS occurred_millis FROM %1$s o
+            WHERE o.id = ? AND (SELECT count(*) FROM %1$s t WHERE t.id = o.id) = 1""";
+
+    private record Found(String ctid, InboxRow row) {}
+
+    private final TailraceConfig config;
+    private final String subscription;
+
+    public OverdueDeliveries(TailraceConfig config, String subscription) {
+        super(config.source().tables().qualified(TableNames.DELIVERY), WORDS, List.of(subscription, config.ceSource()));
+        this.config = config;
+        this.subscription = subscription;
     }
 
-    /**
-     * Counts them.
-     *
-     * @param overdue by how much
-     * @param but what is left out
-     */
-    public Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
-        return overdueRows.count(connection, overdue, but, waiting);
-    }
-
-    /**
-     * Hands them on, up to a thousand at a time and those in the order of their places.
-     *
-     * @param overdue by how much
-     * @param but what is left out
-     */
-    public void each(Connection connection, Duration overdue, InHand but, Waiting waiting, Taker taker)
-            throws SQLException {
-        Sweep.over(connection, table, waiting, stretch -> {
-            List<InboxRow> found = new ArrayList<>();
-            String last = "";
-            try (PreparedStatement statement =
-                            overdueRows.prepared(connection, FIND, OverdueTable.SOME, stretch, overdue, but);
-                    ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    last = rows.getString(1);
-                    found.add(row(rows));
+    @Override
+    public Seen wake(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
+        List<Seen> sent = new ArrayList<>();
+        try (RecordsByOffset raw =
+                        new RecordsByOffset(config.kafka(), config.topicNames().rawEvents());
+                Redeliveries out = new Redeliveries(config, subscription)) {
+            Sweep.over(connection, table, waiting, stretch -> {
+                Object[] parameters = parameters(connection, stretch, overdue, but);
+                List<Found> found = Sql.list(
+                        connection,
+                        FIND + from(stretch) + SOME,
+                        row -> new Found(row.getString(1), row(row)),
+                        parameters);
+                List<InboxRow> rows = found.stream()
+                        .map(Found::row)
+                        .sorted(Comparator.comparing(InboxRow::place))
+                        .toList();
+                for (InboxRow row : rows) {
+                    Optional<StoredEvent> captured = fromRawTopic(raw, row);
+                    out.add(row, captured.isPresent() ? captured : fromOutbox(connection, row.id()));
                 }
-            }
-            if (!found.isEmpty()) {
-                found.sort((one, other) -> one.place().compareTo(other.place()));
-                taker.take(found);
-            }
-            return found.size() == Sweep.ROWS ? Optional.of(last) : Optional.empty();
-        });
+                out.flush();
+                long dead = rows.stream().filter(InboxRow::isDead).count();
+                sent.add(new Seen(rows.size() - dead, dead, 0));
+                return Sweep.last(found, Found::ctid);
+            });
+        }
+        return sent.stream().reduce(Seen.NONE, Seen::plus);
     }
 
     private static InboxRow row(ResultSet rows) throws SQLException {
@@ -104,5 +121,50 @@ public final class OverdueDeliveries {
                 Place.unpacked(rows.getLong(7)),
                 rows.getInt(8),
                 rows.getBoolean(9));
+    }
+
+    /** A recreated topic has another record at the offset. */
+    private static Optional<StoredEvent> fromRawTopic(RecordsByOffset raw, InboxRow row) {
+        Optional<String> id = Optional.of(row.id().toString());
+        return raw.at(row.rawPartition(), row.rawOffset())
+                .flatMap(StoredEvent::of)
+                .filter(event -> event.headers().text(HeaderName.CE_ID).equals(id));
+    }
+
+    private Optional<StoredEvent> fromOutbox(Connection connection, UUID id) throws SQLException {
+        TableNames names = config.source().tables();
+        return Sql.first(connection, READ.formatted(names.qualified(names.outbox())), this::event, id)
+                .flatMap(event -> event);
+    }
+
+    /** The event as the engine writes it. Empty if it has secrets: a handler must not get a row from which they were removed. */
+    private Optional<StoredEvent> event(ResultSet row) throws SQLException {
+        Optional<StoredEvent> own = StoredEvent.of(row);
+        String name = row.getString("event_name");
+        if (own.isEmpty() || !config.redact().secrets().ofEvent(name).isEmpty()) {
+            return Optional.empty();
+        }
+        Bytes payload = own.get().payload();
+        String type = row.getString("content_type");
+        if (type == null && payload != null) {
+            type = row.getString("payload") != null ? "application/json" : "application/octet-stream";
+        }
+        Instant occurred = Instant.ofEpochMilli(row.getLong("occurred_millis"));
+        Headers.Builder headers = Headers.builder()
+                .put(HeaderName.CE_SPECVERSION, "1.0")
+                .put(HeaderName.CE_ID, row.getString("id"))
+                .put(HeaderName.CE_TYPE, name)
+                .put(HeaderName.CE_SOURCE, config.ceSource())
+                .put(HeaderName.CE_TIME, occurred.toString())
+                .putIfPresent(HeaderName.CE_PARTITIONKEY, row.getString("ordering_key"))
+                .putIfPresent(HeaderName.CE_EVENTVERSION, row.getString("event_version"))
+                .putIfPresent(HeaderName.CONTENT_TYPE, type);
+        for (Map.Entry<String, HeaderName> each : ORIGIN.entrySet()) {
+            headers.putIfPresent(each.getValue(), row.getString(each.getKey()));
+        }
+        own.get().headers().entries().stream()
+                .filter(entry -> !HeaderName.isReserved(entry.key()))
+                .forEach(entry -> headers.add(entry.key(), entry.value()));
+        return Optional.of(new StoredEvent(headers.build(), payload));
     }
 }

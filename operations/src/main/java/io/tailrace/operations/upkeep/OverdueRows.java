@@ -1,11 +1,13 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +18,7 @@ import java.util.UUID;
  * Commands that should have run long ago, and dead ones of which nobody knows that their letter was written. Word of them goes through the
  * log, in transactions of a thousand on a connection that commits by itself. The rows are not changed: place, turn and attempts stay.
  */
-public final class OverdueRows implements Overdue {
+public final class OverdueRows extends OverdueTable {
 
     /** Null is passed over by greatest. */
     private static final String DUE = "greatest(%1$s.run_at, %1$s.not_before, %1$s.created_at)";
@@ -54,23 +56,14 @@ public final class OverdueRows implements Overdue {
 
     private record Found(UUID id, long version, long place, double due, double runAt, double created) {}
 
-    private final String table;
-    private final OverdueTable overdueRows;
     private final String wake;
 
     public OverdueRows(TableNames names) {
-        this.table = names.qualified(names.internalCommand());
-        this.overdueRows = new OverdueTable(
-                table,
-                new OverdueTable.Words(
-                        "id", "%1$s.ordering_key", DUE, WAITS.replace("<pause>", names.qualified("pause")), "true"),
+        super(
+                names.qualified(names.internalCommand()),
+                new Words("id", "%1$s.ordering_key", DUE, WAITS.replace("<pause>", names.qualified("pause")), "true"),
                 List.of());
         this.wake = WAKE.formatted(names.qualified("emit_control"), table);
-    }
-
-    @Override
-    public Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
-        return overdueRows.count(connection, overdue, but, waiting);
     }
 
     @Override
@@ -87,20 +80,10 @@ public final class OverdueRows implements Overdue {
     private List<Found> find(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
         PriorityQueue<Found> earliest = new PriorityQueue<>(DUE_ORDER.reversed());
         Sweep.over(connection, table, waiting, stretch -> {
-            try (PreparedStatement statement = overdueRows.prepared(connection, FIND, "", stretch, overdue, but);
-                    ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    earliest.add(new Found(
-                            rows.getObject(1, UUID.class),
-                            rows.getLong(2),
-                            rows.getLong(3),
-                            rows.getDouble(4),
-                            rows.getDouble(5),
-                            rows.getDouble(6)));
-                    if (earliest.size() > MOST_ROWS) {
-                        earliest.remove();
-                    }
-                }
+            Object[] parameters = parameters(connection, stretch, overdue, but);
+            earliest.addAll(Sql.list(connection, FIND + from(stretch), OverdueRows::found, parameters));
+            while (earliest.size() > MOST_ROWS) {
+                earliest.remove();
             }
             return Optional.empty();
         });
@@ -108,22 +91,20 @@ public final class OverdueRows implements Overdue {
     }
 
     private Seen send(Connection connection, List<Found> some) throws SQLException {
-        Seen sent = Seen.NONE;
-        try (PreparedStatement statement = connection.prepareStatement(wake)) {
-            statement.setArray(
-                    1,
-                    connection.createArrayOf(
-                            "uuid", some.stream().map(Found::id).toArray()));
-            statement.setArray(
-                    2,
-                    connection.createArrayOf(
-                            "bigint", some.stream().map(Found::version).toArray()));
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    sent = sent.plus(rows.getString(1).equals("DEAD") ? new Seen(0, 1, 0) : new Seen(1, 0, 0));
-                }
-            }
-        }
-        return sent;
+        Array ids = Sql.array(connection, "uuid", some, Found::id);
+        Array versions = Sql.array(connection, "bigint", some, Found::version);
+        List<String> sent = Sql.list(connection, wake, row -> row.getString(1), ids, versions);
+        int dead = Collections.frequency(sent, "DEAD");
+        return new Seen(sent.size() - dead, dead, 0);
+    }
+
+    private static Found found(ResultSet row) throws SQLException {
+        return new Found(
+                row.getObject(1, UUID.class),
+                row.getLong(2),
+                row.getLong(3),
+                row.getDouble(4),
+                row.getDouble(5),
+                row.getDouble(6));
     }
 }

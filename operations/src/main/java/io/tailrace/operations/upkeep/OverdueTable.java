@@ -1,15 +1,16 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
 /** Which rows of a table are overdue: what commands and deliveries have in common. Immutable. */
-final class OverdueTable {
+public abstract class OverdueTable {
 
     /**
      * Behind a head that waits rightly, or did until a moment ago, or at which the key stops, all of its key wait rightly. What stands behind
@@ -31,9 +32,6 @@ final class OverdueTable {
 
     private static final int LIMITS = 3;
 
-    /** Locks some of them. One that is locked is being run, or changed: it is passed over. */
-    static final String SOME = " LIMIT " + Sweep.ROWS + " FOR UPDATE OF r SKIP LOCKED";
-
     private static final String COUNT = """
             SELECT count(*) FILTER (WHERE r.status = 'PENDING'), count(*) FILTER (WHERE r.status = 'DEAD'),
                 extract(epoch FROM clock_timestamp() - min(<due r>) FILTER (WHERE r.status = 'PENDING'))
@@ -41,7 +39,7 @@ final class OverdueTable {
 
     private static final String WHERE = " FROM ONLY %s r WHERE r.ctid > ?::tid AND r.ctid < ?::tid AND %s";
 
-    private final String table;
+    final String table;
     private final Words words;
     private final List<String> of;
     private final String where;
@@ -82,47 +80,36 @@ final class OverdueTable {
                 + words.in(IS_OVERDUE).replace("<table>", table).replace("<limit>", LIMIT);
     }
 
-    /**
-     * Counts them.
-     *
-     * @param overdue by how much
-     * @param but what is left out
-     */
-    Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
-        Seen[] seen = {Seen.NONE};
+    /** Counts the rows that are overdue by so much, except those that executors are working on. */
+    public Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
+        List<Seen> seen = new ArrayList<>();
         Sweep.over(connection, table, waiting, stretch -> {
-            try (PreparedStatement statement = prepared(connection, words.in(COUNT), "", stretch, overdue, but);
-                    ResultSet row = statement.executeQuery()) {
-                row.next();
-                seen[0] = seen[0].plus(new Seen(row.getLong(1), row.getLong(2), row.getDouble(3)));
-            }
+            seen.add(Sql.one(
+                    connection,
+                    words.in(COUNT) + from(stretch),
+                    row -> new Seen(row.getLong(1), row.getLong(2), row.getDouble(3)),
+                    parameters(connection, stretch, overdue, but)));
             return Optional.empty();
         });
-        return seen[0];
+        return seen.stream().reduce(Seen.NONE, Seen::plus);
     }
 
-    /**
-     * A statement about those of a stretch.
-     *
-     * @param before what is asked of {@code r}
-     * @param after what comes behind the condition; see {@link #SOME}
-     */
-    PreparedStatement prepared(
-            Connection connection, String before, String after, Stretch stretch, Duration overdue, InHand but)
+    /** Sends the same rows again, and returns how many were sent. */
+    public abstract Seen wake(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException;
+
+    /** The FROM and WHERE clauses that select the overdue rows {@code r} of a stretch. */
+    String from(Sweep.Stretch stretch) {
+        return WHERE.formatted(stretch.table(), where);
+    }
+
+    /** The parameters of {@link #from}. */
+    Object[] parameters(Connection connection, Sweep.Stretch stretch, Duration overdue, InHand but)
             throws SQLException {
-        PreparedStatement statement =
-                connection.prepareStatement(before + WHERE.formatted(stretch.table(), where) + after);
-        int next = 1;
-        statement.setString(next++, stretch.after());
-        statement.setString(next++, stretch.before());
-        for (String each : of) {
-            statement.setString(next++, each);
-        }
-        for (int limit = 0; limit < LIMITS; limit++) {
-            statement.setLong(next++, overdue.toMillis());
-        }
-        statement.setArray(next++, connection.createArrayOf("text", but.keys().toArray()));
-        statement.setArray(next, connection.createArrayOf("uuid", but.ids().toArray()));
-        return statement;
+        List<Object> all = new ArrayList<>(List.of(stretch.after(), stretch.before()));
+        all.addAll(of);
+        all.addAll(Collections.nCopies(LIMITS, overdue.toMillis()));
+        all.add(connection.createArrayOf("text", but.keys().toArray()));
+        all.add(connection.createArrayOf("uuid", but.ids().toArray()));
+        return all.toArray();
     }
 }

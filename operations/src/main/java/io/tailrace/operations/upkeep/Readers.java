@@ -4,23 +4,31 @@ import io.tailrace.broker.Ask;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.Clients;
 import io.tailrace.broker.CommitNote;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.RecordsByOffset;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.Database;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
@@ -51,28 +59,24 @@ final class Readers {
     }
 
     private final TailraceConfig config;
-    private final List<Reader> readers;
-
-    private Readers(TailraceConfig config, List<Reader> readers) {
-        this.config = config;
-        this.readers = readers;
-    }
+    private final Reader router;
+    private final Reader executor;
 
     /** Who hands on commands, or the events of a subscription that have been with an executor once. */
-    static Readers of(TailraceConfig config, String x) {
+    Readers(TailraceConfig config, String x) {
         Topics topics = config.topicNames();
         boolean isCommands = x.equals(Topics.COMMANDS);
-        Reader router = new Reader(
+        this.config = config;
+        this.router = new Reader(
                 "router",
                 config.namespace().routerApplicationId(),
                 isCommands ? List.of(topics.rawCommands(), topics.retry(x)) : List.of(topics.retry(x)),
                 false);
-        Reader executor = new Reader(
+        this.executor = new Reader(
                 "executor",
                 config.namespace().executorGroup(x, config.source().name()),
                 isCommands ? List.of(topics.commands(), topics.redelivery(x)) : List.of(topics.redelivery(x)),
                 true);
-        return new Readers(config, List.of(router, executor));
     }
 
     /**
@@ -81,17 +85,11 @@ final class Readers {
      * @param instantMs milliseconds since 1970
      */
     Passed passed(long instantMs) {
-        Passed all = new Passed(Optional.empty(), InHand.NONE);
+
         try (Admin admin = Clients.admin(config.kafka())) {
-            for (Reader reader : readers) {
-                Passed one = passed(admin, reader, instantMs);
-                if (one.behind().isPresent()) {
-                    return one;
-                }
-                // Of the executor, which is the last one: the router finishes what it passes.
-                all = one;
-            }
-            return all;
+            // The router finishes all that it passes.
+            Passed routed = passed(admin, router, instantMs);
+            return routed.behind().isPresent() ? routed : passed(admin, executor, instantMs);
         } catch (UnknownTopicOrPartitionException missing) {
             return Passed.not("a topic is missing: " + missing.getMessage());
         }
@@ -102,8 +100,7 @@ final class Readers {
         Map<TopicPartition, Long> wanted = wanted(admin, reader.topics(), instantMs);
         wanted.keySet()
                 .removeIf(partition -> partition.partition() >= config.topics().partitions());
-        Map<TopicPartition, OffsetAndMetadata> committed =
-                Ask.await(admin.listConsumerGroupOffsets(reader.group()).partitionsToOffsetAndMetadata());
+        Map<TopicPartition, OffsetAndMetadata> committed = Ask.committed(admin, reader.group());
         Map<TopicPartition, Long> gaps = new HashMap<>();
         Map<TopicPartition, List<Long>> listed = new HashMap<>();
         for (Map.Entry<TopicPartition, Long> each : wanted.entrySet()) {
@@ -129,8 +126,7 @@ final class Readers {
             return Passed.not("the %s has not passed %s at offset %d"
                     .formatted(reader.name(), behind.get(), gaps.getOrDefault(behind.get(), 0L)));
         }
-        return new ListedRows(config.kafka(), PATIENCE)
-                .read(listed)
+        return unfinished(listed)
                 .map(inHand -> new Passed(Optional.empty(), inHand))
                 .orElseGet(() -> Passed.not("rows that the %s has not finished cannot be read: %s"
                         .formatted(reader.name(), listed.keySet())));
@@ -138,39 +134,37 @@ final class Readers {
 
     /** By partition: the offset that is to be passed. */
     private static Map<TopicPartition, Long> wanted(Admin admin, List<String> topics, long instantMs) {
-        Map<TopicPartition, OffsetSpec> then = new TreeMap<>(Readers::compare);
-        Ask.await(admin.describeTopics(topics).allTopicNames())
-                .values()
-                .forEach(topic -> topic.partitions()
-                        .forEach(partition -> then.put(
-                                new TopicPartition(topic.name(), partition.partition()),
-                                OffsetSpec.forTimestamp(instantMs))));
-        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
-        Map<TopicPartition, Long> wanted = new HashMap<>();
-        Map<TopicPartition, ListOffsetsResultInfo> found =
-                Ask.await(admin.listOffsets(then).all());
-        found.forEach((partition, offset) -> {
-            if (offset.offset() < 0) {
-                ends.put(partition, OffsetSpec.latest());
-            } else {
-                wanted.put(partition, offset.offset());
-            }
-        });
-        if (!ends.isEmpty()) {
-            Ask.await(admin.listOffsets(ends).all())
-                    .forEach((partition, offset) -> wanted.put(partition, offset.offset()));
-        }
+        List<TopicPartition> partitions = Ask.partitions(admin, topics);
+        var wanted = Ask.offsets(admin, partitions, OffsetSpec.forTimestamp(instantMs));
+        wanted.values().removeIf(offset -> offset < 0);
+        Ask.offsets(admin, partitions, OffsetSpec.latest()).forEach(wanted::putIfAbsent);
         return wanted;
     }
 
-    private static int compare(TopicPartition one, TopicPartition other) {
-        return one.toString().compareTo(other.toString());
+    /** The keys and ids of the records at these offsets; empty if one of them cannot be read. */
+    private Optional<InHand> unfinished(Map<TopicPartition, List<Long>> listed) {
+        Set<String> keys = new HashSet<>();
+        List<UUID> ids = new ArrayList<>();
+        for (var each : listed.entrySet()) {
+            try (RecordsByOffset records =
+                    new RecordsByOffset(config.kafka(), each.getKey().topic())) {
+                for (var record : records.at(each.getKey().partition(), new TreeSet<>(each.getValue()))) {
+                    Headers headers = KafkaHeaders.from(record.headers());
+                    headers.text(HeaderName.CE_PARTITIONKEY).ifPresent(keys::add);
+                    headers.text(HeaderName.CE_ID).flatMap(Database::uuid).ifPresent(ids::add);
+                }
+            } catch (TimeoutException late) {
+                return Optional.empty();
+            }
+        }
+        int wanted = listed.values().stream().mapToInt(List::size).sum();
+        return ids.size() == wanted ? Optional.of(new InHand(keys, Set.copyOf(ids))) : Optional.empty();
     }
 
     /** A partition with a record in its gap: markers of transactions have offsets too, and nobody passes those of an idle topic. */
     private Optional<TopicPartition> firstRecord(Map<TopicPartition, Long> gaps, Map<TopicPartition, Long> wanted) {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+
         // Retention deletes markers too. What it has deleted is no record that somebody has yet to pass.
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {

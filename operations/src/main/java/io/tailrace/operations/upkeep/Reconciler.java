@@ -26,7 +26,7 @@ final class Reconciler {
     private final String source;
     private final String x;
     private final Duration overdue;
-    private final Overdue rows;
+    private final OverdueTable rows;
     private final Optional<EngineRead> engine;
     private final Readers readers;
     private final UpkeepMetrics metrics;
@@ -35,48 +35,17 @@ final class Reconciler {
     /** What it told last: an edge is logged, not each pass. */
     private String told = "";
 
-    private Reconciler(
-            TailraceConfig config,
-            String x,
-            Duration overdue,
-            Overdue rows,
-            Optional<EngineRead> engine,
-            UpkeepMetrics metrics,
-            InstantSource clock) {
+    /** @param x commands, which are sent through the WAL, or a subscription, whose events go straight to its executors */
+    Reconciler(TailraceConfig config, String x, Duration overdue, UpkeepMetrics metrics, InstantSource clock) {
+        boolean isCommands = x.equals(Topics.COMMANDS);
         this.source = config.source().name();
         this.x = x;
         this.overdue = overdue;
-        this.rows = rows;
-        this.engine = engine;
-        this.readers = Readers.of(config, x);
+        this.rows = isCommands ? new OverdueRows(config.source().tables()) : new OverdueDeliveries(config, x);
+        this.engine = isCommands ? Optional.of(new EngineRead(config.slot())) : Optional.empty();
+        this.readers = new Readers(config, x);
         this.metrics = metrics;
         this.clock = clock;
-    }
-
-    /**
-     * Of commands: word of them goes through the log.
-     *
-     * @param overdue by how much a row is
-     */
-    static Reconciler ofCommands(TailraceConfig config, Duration overdue, UpkeepMetrics metrics, InstantSource clock) {
-        return new Reconciler(
-                config,
-                Topics.COMMANDS,
-                overdue,
-                new OverdueRows(config.source().tables()),
-                Optional.of(new EngineRead(config.slot())),
-                metrics,
-                clock);
-    }
-
-    /**
-     * Of the events of a subscription: they go to its executors.
-     *
-     * @param overdue by how much a row is
-     */
-    static Reconciler ofSubscription(
-            TailraceConfig config, String x, Duration overdue, UpkeepMetrics metrics, InstantSource clock) {
-        return new Reconciler(config, x, overdue, new LostDeliveries(config, x), Optional.empty(), metrics, clock);
     }
 
     /** Looks once. Without an overdue row nothing else is asked. */

@@ -7,6 +7,7 @@ import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.Database;
 import io.tailrace.operations.deadletter.DeadLetters;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Selection;
@@ -139,17 +140,9 @@ final class Retention {
     private Set<UUID> idsOfLetters(List<String> everyX) {
         Set<UUID> ids = new HashSet<>();
         for (String x : everyX) {
-            letters.rowIds(x).forEach(rowId -> id(rowId).ifPresent(ids::add));
+            letters.rowIds(x).forEach(rowId -> Database.uuid(rowId).ifPresent(ids::add));
         }
         return ids;
-    }
-
-    private static Optional<UUID> id(String rowId) {
-        try {
-            return Optional.of(UUID.fromString(rowId));
-        } catch (IllegalArgumentException notOfARow) {
-            return Optional.empty();
-        }
     }
 
     private Selection own() {

@@ -1,12 +1,11 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * One walk over a table, leaf by leaf and from the first page to the last that it had when the walk began. A row that moves meanwhile,
@@ -33,6 +32,9 @@ final class Sweep {
 
     private Sweep() {}
 
+    /** The rows of a leaf table between two ctids, both excluded. */
+    record Stretch(String table, String after, String before) {}
+
     /** One statement. */
     interface Step {
         /** @return its last row, when it took {@link #ROWS}: there may be more in the stretch */
@@ -48,7 +50,8 @@ final class Sweep {
      */
     static boolean over(Connection connection, String table, Waiting waiting, Step step) throws SQLException {
         SQLException refused = null;
-        for (Leaf leaf : leaves(connection, table)) {
+        for (Leaf leaf :
+                Sql.list(connection, LEAVES, row -> new Leaf(row.getString(1), row.getLong(2)), table, table)) {
             try {
                 if (!over(leaf, waiting, step)) {
                     return false;
@@ -66,12 +69,17 @@ final class Sweep {
         return true;
     }
 
+    /** The result of a step that has found these rows. */
+    static <T> Optional<String> last(List<T> rows, Function<T, String> ctid) {
+        return rows.size() == ROWS ? Optional.of(ctid.apply(rows.get(ROWS - 1))) : Optional.empty();
+    }
+
     private static boolean over(Leaf leaf, Waiting waiting, Step step) throws SQLException {
         for (long page = 0; page < leaf.pages(); page += PAGES) {
-            Optional<Stretch> next = Optional.of(Stretch.ofPages(leaf.table(), page, page + PAGES));
-            while (next.isPresent()) {
-                Stretch stretch = next.get();
-                next = step.take(stretch).map(stretch::behind);
+            // No row has the number 0.
+            Optional<String> after = Optional.of("(%s,0)".formatted(page));
+            while (after.isPresent()) {
+                after = step.take(new Stretch(leaf.table(), after.get(), "(%s,0)".formatted(page + PAGES)));
                 if (!waiting.forTime(Waiting.BREATH)) {
                     return false;
                 }
@@ -87,19 +95,5 @@ final class Sweep {
                         .formatted(error.getMessage(), leaf.table()),
                 error.getSQLState(),
                 error);
-    }
-
-    private static List<Leaf> leaves(Connection connection, String table) throws SQLException {
-        List<Leaf> leaves = new ArrayList<>();
-        try (PreparedStatement statement = connection.prepareStatement(LEAVES)) {
-            statement.setString(1, table);
-            statement.setString(2, table);
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    leaves.add(new Leaf(rows.getString(1), rows.getLong(2)));
-                }
-            }
-        }
-        return leaves;
     }
 }

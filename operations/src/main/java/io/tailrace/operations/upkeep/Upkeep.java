@@ -78,9 +78,9 @@ public final class Upkeep implements Part {
         List<String> everyX = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
         everyX.addAll(config.subscriptionNames());
         this.metrics = new UpkeepMetrics(registry, source, everyX, () -> onDuty);
-        reconcilers.add(Reconciler.ofCommands(config, rhythm.overdue(), metrics, clock));
+        reconcilers.add(new Reconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
         for (String subscription : config.subscriptionNames()) {
-            reconcilers.add(Reconciler.ofSubscription(config, subscription, rhythm.overdue(), metrics, clock));
+            reconcilers.add(new Reconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
         this.retention = new Retention(config, metrics, clock);
         this.thread = new Thread(this::run, "tailrace-upkeep-" + source);

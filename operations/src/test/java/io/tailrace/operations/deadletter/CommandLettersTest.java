@@ -170,11 +170,11 @@ class CommandLettersTest {
     @Test
     void whatChangedBeforeTheOthersWereFencedIsSeenAndTheLetterStays() throws Exception {
         parked.park(Topics.COMMANDS, GONE, "k", "inline", "{}");
-        CommandLetters racing = new CommandLetters(config, new LetterTransactions(config), rows -> {
+        CommandLetters racing = new CommandLetters(config, ORDER, rows -> {
             insertPending(GONE);
-            return deadLetters.list(Topics.COMMANDS, Selection.ofRows(rows));
+            return deadLetters.list(Topics.COMMANDS, rows);
         });
-        Report report = racing.replay(deadLetters.list(Topics.COMMANDS, Selection.ALL), ORDER, 10);
+        Report report = racing.replay(deadLetters.list(Topics.COMMANDS, Selection.ALL));
         assertThat(texts(report)).isEqualTo(Map.of(GONE, "already-requeued"));
         assertThat(deadLetters.list(Topics.COMMANDS, Selection.ALL)).hasSize(1);
     }
@@ -251,10 +251,10 @@ class CommandLettersTest {
         parked.park(Topics.COMMANDS, DEAD, "k", "inline", "{}");
         parked.park(Topics.COMMANDS, GONE, "k", "inline", "{}");
         List<DeadLetter> letters = deadLetters.list(Topics.COMMANDS, Selection.ALL);
-        CommandLetters failing = new CommandLetters(config, new LetterTransactions(config), rows -> {
+        CommandLetters failing = new CommandLetters(config, ORDER, rows -> {
             throw new KafkaException("the broker is away");
         });
-        Report report = failing.replay(letters, ORDER, 10);
+        Report report = failing.replay(letters);
         assertThat(report.ending()).isEqualTo(Ending.FAILED);
         assertThat(report.because()).isEqualTo("the broker is away");
         assertThat(outcomes(report)).isEqualTo(Map.of(DEAD, Outcome.REPLAYED));
@@ -262,9 +262,7 @@ class CommandLettersTest {
         assertThat(report.isDone()).isFalse();
         List<DeadLetter> gone =
                 letters.stream().filter(each -> each.rowId().equals(GONE)).toList();
-        assertThatThrownBy(() -> failing.replay(gone, ORDER, 10))
-                .as("nothing was done")
-                .hasMessage("the broker is away");
+        assertThatThrownBy(() -> failing.replay(gone)).as("nothing was done").hasMessage("the broker is away");
     }
 
     @Test

@@ -81,8 +81,8 @@ class DeadLettersTest {
         parked.parkEvents(7, 2);
         List<String> inOrder = ids(deadLetters.list(Topics.EVENTS, Selection.ALL));
         DeadLetters.Page first = deadLetters.page(Topics.EVENTS, Selection.ALL, Optional.empty(), 3);
-        assertThat(first.heads()).hasSize(3).allSatisfy(head -> {
-            assertThat(head.letter().value().length()).isZero();
+        assertThat(first.letters()).hasSize(3).allSatisfy(head -> {
+            assertThat(head.value().length()).isZero();
             assertThat(head.payloadBytes()).isEqualTo("{\"n\":1}".length());
         });
         List<String> seen = new java.util.ArrayList<>(idsOf(first));
@@ -98,7 +98,7 @@ class DeadLettersTest {
     }
 
     private static List<String> idsOf(DeadLetters.Page page) {
-        return page.heads().stream().map(head -> head.letter().rowId()).toList();
+        return page.letters().stream().map(head -> head.rowId()).toList();
     }
 
     @Test

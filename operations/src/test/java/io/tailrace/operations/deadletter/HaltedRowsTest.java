@@ -48,7 +48,7 @@ class HaltedRowsTest {
                             .pending())
                     .as("that of the key that goes on")
                     .isEqualTo(1);
-            assertThat(new OverdueDeliveries(tables.config.source().tables(), "billing", tables.config.ceSource())
+            assertThat(new OverdueDeliveries(tables.config, "billing")
                             .count(connection, OVERDUE, InHand.NONE, WAITING)
                             .pending())
                     .isEqualTo(1);

@@ -116,7 +116,7 @@ class NewerRowsTest {
         List<DeadLetter> both = deadLetters.list(Topics.EVENTS, Selection.ofRows(Set.of("row-2")));
         assertThat(deadLetters.halts(both).byRow()).hasSize(2);
         assertThat(deadLetters
-                        .skip(Set.of(both.get(1).letterId()), new Order("s", "operator", false))
+                        .skip(Topics.EVENTS, Set.of(both.get(1).letterId()), new Order("s", "operator", false))
                         .rows())
                 .extracting(row -> row.letter().orderingKey().orElse("") + " " + row.outcome())
                 .containsExactly("k SKIPPED");
@@ -136,7 +136,7 @@ class NewerRowsTest {
                         .byRow())
                 .as("a dead row that waits again is on its way")
                 .isEqualTo(Map.of("row-2", new Halt(2, true)));
-        assertThat(texts(deadLetters.skip(Set.of("row-0", "row-2", "row-5", "row-99"), DRY)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-0", "row-2", "row-5", "row-99"), DRY)))
                 .isEqualTo(Map.of(
                         "row-0", "not-halted: its key does not stop here",
                         "row-2", "would-skip: 2 newer rows go on",
@@ -145,11 +145,11 @@ class NewerRowsTest {
                 .isEmpty();
 
         row("k", 0, RowState.WAITING);
-        assertThat(texts(deadLetters.skip(Set.of("row-2"), DRY)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), DRY)))
                 .isEqualTo(Map.of("row-2", "not-halted: another row of its key stands before it"));
         waiting("k", 0, null);
         Order order = new Order("s", "somebody", false).because("booked\nby hand");
-        assertThat(texts(deadLetters.skip(Set.of("row-2"), order)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), order)))
                 .isEqualTo(Map.of("row-2", "skipped: 2 newer rows go on"));
         assertThat(deadLetters.list(Topics.EVENTS, Selection.ALL))
                 .as("its letter stays")

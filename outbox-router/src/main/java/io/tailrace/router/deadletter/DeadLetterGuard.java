@@ -110,7 +110,9 @@ public final class DeadLetterGuard implements AutoCloseable {
                 "setting %s=%s on %s".formatted(LAG, TopicSpec.COMPACTION_LAG_MS, topic),
                 () -> delayCompaction(admin, topic));
         Map<TopicPartition, Long> ends = new HashMap<>();
-        attempt("reading " + topic, () -> ends.putAll(ends(admin, topic)));
+        attempt(
+                "reading " + topic,
+                () -> ends.putAll(Ask.offsets(admin, Ask.partitions(admin, List.of(topic)), OffsetSpec.latest())));
         ends.forEach((partition, end) -> attempt("copying letters in " + partition, () -> check(x, partition, end)));
     }
 
@@ -150,17 +152,6 @@ public final class DeadLetterGuard implements AutoCloseable {
         AlterConfigOp set = new AlterConfigOp(
                 new ConfigEntry(LAG, Long.toString(TopicSpec.COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
         Ask.await(admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
-    }
-
-    private static Map<TopicPartition, Long> ends(Admin admin, String topic) {
-        Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-        Objects.requireNonNull(Ask.await(admin.describeTopics(List.of(topic)).allTopicNames())
-                        .get(topic))
-                .partitions()
-                .forEach(each -> latest.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest()));
-        Map<TopicPartition, Long> ends = new HashMap<>();
-        Ask.await(admin.listOffsets(latest).all()).forEach((partition, end) -> ends.put(partition, end.offset()));
-        return ends;
     }
 
     private void check(String x, TopicPartition partition, long end) {

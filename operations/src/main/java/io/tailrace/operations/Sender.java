@@ -1,0 +1,66 @@
+package io.tailrace.operations;
+
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.Clients;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.OneLine;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
+
+/** Writes records outside a transaction. Opens its producer for the first record. Used by one thread. */
+public final class Sender implements AutoCloseable {
+
+    private static final int MAX_BLOCK_MS = 30_000;
+
+    private final TailraceConfig config;
+    private @Nullable KafkaProducer<byte[], byte[]> producer;
+
+    public Sender(TailraceConfig config) {
+        this.config = config;
+    }
+
+    /** A record of the operations topic, which says who did what. The key must be unique, since the topic is compacted. */
+    public static ProducerRecord<byte[], byte[]> note(Topics topics, String key, String line) {
+        byte[] value = Bytes.utf8(OneLine.whole(line)).array();
+        return new ProducerRecord<>(topics.operations(), 0, Bytes.utf8(key).array(), value);
+    }
+
+    /** Writes records of one topic, and waits until the broker has them all. */
+    public void write(List<ProducerRecord<byte[], byte[]>> records) {
+        var sent = records.stream().map(record -> producer().send(record)).toList();
+        try {
+            sent.forEach(Ask::await);
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (KafkaException failed) {
+            throw new KafkaException("writing to " + records.get(0).topic() + " failed", failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (producer != null) {
+            producer.close(Duration.ZERO);
+        }
+    }
+
+    private KafkaProducer<byte[], byte[]> producer() {
+        if (producer == null) {
+            Map<String, Object> settings = KeyPartitions.producerSettings(config);
+            settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
+            settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
+            producer = Clients.producer(settings);
+        }
+        return producer;
+    }
+}
