@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class CommitTime {
 
-    private static final String SHAPE = "0000-00-00T00:00:00";
+    private static final String SHAPE = "0000-00-00T00:00:00.000000000";
+
+    private static final int POINT = SHAPE.indexOf('.');
 
     private CommitTime() {}
 
@@ -36,32 +38,16 @@ public final class CommitTime {
 
     private static boolean isPlain(String text) {
         int last = text.length() - 1;
-        if (last < SHAPE.length() || text.charAt(last) != 'Z') {
+        if (last < POINT || last == POINT + 1 || last > SHAPE.length() || text.charAt(last) != 'Z') {
             return false;
         }
-        for (int i = 0; i < SHAPE.length(); i++) {
+        for (int i = 0; i < last; i++) {
             boolean fits = SHAPE.charAt(i) == '0' ? isDigit(text.charAt(i)) : SHAPE.charAt(i) == text.charAt(i);
             if (!fits) {
                 return false;
             }
         }
-        if (last == SHAPE.length()) {
-            return isTimeOfDay(text);
-        }
-        // A point with nothing behind it, or with more than nine digits, is nothing that we would have written.
-        if (text.charAt(SHAPE.length()) != '.' || last == SHAPE.length() + 1 || last > SHAPE.length() + 10) {
-            return false;
-        }
-        for (int i = SHAPE.length() + 1; i < last; i++) {
-            if (!isDigit(text.charAt(i))) {
-                return false;
-            }
-        }
-        return isTimeOfDay(text);
-    }
-
-    /** Leap seconds and the end of a day as 24:00 are for the platform. */
-    private static boolean isTimeOfDay(String text) {
+        // Leap seconds and 24:00 are left to the platform.
         return number(text, 11, 13) < 24 && number(text, 14, 16) < 60 && number(text, 17, 19) < 60;
     }
 
@@ -77,7 +63,7 @@ public final class CommitTime {
     /** The first three digits behind the point, however many there are. */
     private static int fraction(String text) {
         int millis = 0;
-        for (int i = SHAPE.length() + 1; i <= SHAPE.length() + 3; i++) {
+        for (int i = POINT + 1; i <= POINT + 3; i++) {
             int digit = i < text.length() - 1 ? text.charAt(i) - '0' : 0;
             millis = millis * 10 + digit;
         }

@@ -1,9 +1,10 @@
 package io.tailrace.contract.header;
 
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Every header that Tailrace reads or writes. Business headers follow the CloudEvents 1.0 Kafka binding in binary mode; delivery
@@ -94,19 +95,11 @@ public enum HeaderName {
     /** Of the trail under the names of Kafka Streams: delivery headers too. */
     public static final String STREAMS_PREFIX = "__streams.errors.";
 
-    /** Of business headers. */
-    public static final String CLOUD_EVENTS_PREFIX = "ce_";
-
     /** All delivery headers of a record together, names and values, in bytes. */
     public static final int MAX_DELIVERY_BYTES = 16 * 1024;
 
-    private static final Map<String, HeaderName> BY_KEY = new HashMap<>();
-
-    static {
-        for (HeaderName name : values()) {
-            BY_KEY.put(name.key, name);
-        }
-    }
+    private static final Map<String, HeaderName> BY_KEY =
+            Stream.of(values()).collect(Collectors.toMap(HeaderName::key, each -> each));
 
     private final String key;
 

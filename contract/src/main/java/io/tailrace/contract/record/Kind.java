@@ -1,8 +1,9 @@
 package io.tailrace.contract.record;
 
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What a record says of its row ({@code tailrace-kind}), and in which topics it says so. */
 public enum Kind {
@@ -31,13 +32,8 @@ public enum Kind {
     /** Due and redelivery: the router gave the row up; the executor stamps it DEAD and answers. */
     BURY("bury");
 
-    private static final Map<String, Kind> BY_TEXT = new HashMap<>();
-
-    static {
-        for (Kind kind : values()) {
-            BY_TEXT.put(kind.text, kind);
-        }
-    }
+    private static final Map<String, Kind> BY_TEXT =
+            Stream.of(values()).collect(Collectors.toMap(Kind::text, each -> each));
 
     private final String text;
 

@@ -1,9 +1,10 @@
 package io.tailrace.contract.record;
 
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Why a row was parked. The same words stand in {@code tailrace-reason}, label metrics and select in the CLI. */
 public enum Reason {
@@ -32,13 +33,8 @@ public enum Reason {
     /** The row is not in its table although its transaction has ended. */
     ROW_GONE;
 
-    private static final Map<String, Reason> BY_TEXT = new HashMap<>();
-
-    static {
-        for (Reason reason : values()) {
-            BY_TEXT.put(reason.text, reason);
-        }
-    }
+    private static final Map<String, Reason> BY_TEXT =
+            Stream.of(values()).collect(Collectors.toMap(Reason::text, each -> each));
 
     private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
 

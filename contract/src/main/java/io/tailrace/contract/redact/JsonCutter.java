@@ -8,9 +8,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Walks JSON (RFC 8259) byte by byte and notes where the secret values begin and end. It looks at no number and builds no tree, so that
@@ -19,6 +21,8 @@ import java.util.Set;
  * <p>At each value there are the paths that lead to it. One that ends here: the value is secret, with all below. One that cannot go on,
  * because it wants a field and this is an array or a text: the value is of a shape nobody foresaw, and the secret may be anywhere in it, so
  * that it is cut whole; {@code null} excepted. Field names are compared after their escapes are resolved. For one use.
+ *
+ * <p>It is not built on Jackson, because applications get this module with the client, which has no dependencies.
  */
 final class JsonCutter {
 
@@ -38,10 +42,6 @@ final class JsonCutter {
     /** It is not JSON, or deeper than anybody looks. */
     static final class Unreadable extends Exception {
         private static final long serialVersionUID = 1L;
-
-        Unreadable(String what, int at) {
-            super("%s at byte %d".formatted(what, at));
-        }
     }
 
     /** A path, and how many of its steps led here. */
@@ -73,11 +73,9 @@ final class JsonCutter {
         requireUtf8(json);
         JsonCutter cutter = new JsonCutter(json);
         cutter.space();
-        cutter.value(paths.stream().map(path -> new Lead(path, 0)).toList());
+        cutter.value(paths.stream().map(path -> new Lead(path, 0)).toList(), false);
         cutter.space();
-        if (cutter.at != json.length) {
-            throw new Unreadable("something after the end", cutter.at);
-        }
+        require(cutter.at == json.length);
         return new Found(cutter.cuts, cutter.values);
     }
 
@@ -99,17 +97,7 @@ final class JsonCutter {
         try {
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(json));
         } catch (CharacterCodingException notUtf8) {
-            throw new Unreadable("no UTF-8", 0);
-        }
-    }
-
-    private void value(List<Lead> leads) throws Unreadable {
-        int start = at;
-        if (isSecret(leads)) {
-            value(List.of(), true);
-            cuts.set(start, at);
-        } else {
-            value(leads, false);
+            throw new Unreadable();
         }
     }
 
@@ -119,7 +107,7 @@ final class JsonCutter {
             return false;
         }
         for (Lead lead : leads) {
-            boolean leadsOn = !lead.ends() && (lead.next().isField() ? first == '{' : first == '[');
+            boolean leadsOn = !lead.ends() && (lead.next() instanceof Field ? first == '{' : first == '[');
             if (!leadsOn) {
                 return true;
             }
@@ -127,16 +115,22 @@ final class JsonCutter {
         return false;
     }
 
-    private void value(List<Lead> leads, boolean isSecret) throws Unreadable {
+    private void value(List<Lead> leads, boolean inSecret) throws Unreadable {
         int start = at;
+        if (isSecret(leads)) {
+            value(List.of(), true);
+            cuts.set(start, at);
+            return;
+        }
+        boolean collects = inSecret && values.size() <= Veil.MOST_VALUES;
         switch (peek()) {
-            case '{' -> object(leads, isSecret);
-            case '[' -> array(leads, isSecret);
+            case '{' -> container('}', leads, inSecret);
+            case '[' -> container(']', leads, inSecret);
             case '"' -> {
-                string();
-                if (isSecret && values.size() <= Veil.MOST_VALUES) {
+                String text = string(collects);
+                if (collects) {
                     values.add(raw(start + 1, at - 1));
-                    values.add(text(start, at));
+                    values.add(text);
                 }
             }
             case 't' -> literal("true");
@@ -144,7 +138,7 @@ final class JsonCutter {
             case 'n' -> literal("null");
             default -> {
                 number();
-                if (isSecret && values.size() <= Veil.MOST_VALUES) {
+                if (collects) {
                     values.add(raw(start, at));
                     values.add(Double.toString(Double.parseDouble(raw(start, at))));
                 }
@@ -152,130 +146,87 @@ final class JsonCutter {
         }
     }
 
-    private void object(List<Lead> leads, boolean isSecret) throws Unreadable {
-        deeper();
+    /** Walks an object or an array. */
+    private void container(char close, List<Lead> leads, boolean inSecret) throws Unreadable {
+        require(++depth <= DEEPEST);
         at++;
         space();
-        if (peek() == '}') {
-            at++;
-        } else {
-            byte after;
-            do {
-                space();
-                int start = at;
-                string();
-                String name = leads.isEmpty() ? "" : text(start, at);
-                space();
-                expect(':');
-                space();
-                below(into(leads, name), isSecret);
-                space();
-                after = either(',', '}');
-            } while (after == ',');
+        for (int index = 0; !skip(close); index++) {
+            require(index == 0 || skip(','));
+            space();
+            value(close == '}' ? intoField(leads) : intoElement(leads, index), inSecret);
+            space();
         }
         depth--;
     }
 
-    private void array(List<Lead> leads, boolean isSecret) throws Unreadable {
-        deeper();
-        at++;
+    /** Reads a field's name and its colon. */
+    private List<Lead> intoField(List<Lead> leads) throws Unreadable {
+        String name = string(!leads.isEmpty());
         space();
-        if (peek() == ']') {
-            at++;
-        } else {
-            int index = 0;
-            byte after;
-            do {
-                space();
-                below(into(leads, index++), isSecret);
-                space();
-                after = either(',', ']');
-            } while (after == ',');
+        require(skip(':'));
+        space();
+        return follow(leads, step -> step instanceof Field field && field.takes(name));
+    }
+
+    private static List<Lead> intoElement(List<Lead> leads, int index) {
+        return follow(leads, step -> step instanceof Element element && element.takes(index));
+    }
+
+    private static List<Lead> follow(List<Lead> leads, Predicate<Step> matches) {
+        if (leads.isEmpty()) {
+            return leads;
         }
-        depth--;
+        return leads.stream()
+                .filter(lead -> matches.test(lead.next()))
+                .map(Lead::further)
+                .toList();
     }
 
-    private void below(List<Lead> leads, boolean isSecret) throws Unreadable {
-        if (isSecret) {
-            value(List.of(), true);
-        } else {
-            value(leads);
-        }
-    }
-
-    private static List<Lead> into(List<Lead> leads, String name) {
-        return leads.isEmpty()
-                ? leads
-                : leads.stream()
-                        .filter(lead -> lead.next() instanceof Field field && field.takes(name))
-                        .map(Lead::further)
-                        .toList();
-    }
-
-    private static List<Lead> into(List<Lead> leads, int index) {
-        return leads.isEmpty()
-                ? leads
-                : leads.stream()
-                        .filter(lead -> lead.next() instanceof Element element && element.takes(index))
-                        .map(Lead::further)
-                        .toList();
-    }
-
-    private void deeper() throws Unreadable {
-        if (++depth > DEEPEST) {
-            throw new Unreadable("more than %d levels".formatted(DEEPEST), at);
-        }
-    }
-
-    private void string() throws Unreadable {
-        expect('"');
-        while (true) {
-            byte next = peek();
-            at++;
-            if (next == '"') {
-                return;
-            }
-            if (next >= 0 && next < ' ') {
-                throw new Unreadable("a control character", at - 1);
-            }
+    /** Reads a string. Returns its text without escapes if that is wanted, else an empty text. */
+    private String string(boolean isWanted) throws Unreadable {
+        require(skip('"'));
+        StringBuilder text = isWanted ? new StringBuilder() : null;
+        int from = at;
+        for (byte next = peek(); next != '"'; next = peek()) {
+            require(next < 0 || next >= ' ');
+            int end = at++;
             if (next == '\\') {
-                escape();
+                char escaped = escape();
+                if (text != null) {
+                    text.append(raw(from, end)).append(escaped);
+                }
+                from = at;
             }
         }
+        at++;
+        return text == null ? "" : text.append(raw(from, at - 1)).toString();
     }
 
-    private void escape() throws Unreadable {
-        byte escaped = peek();
-        at++;
-        if (escaped == 'u') {
-            for (int i = 0; i < 4; i++) {
-                if (Character.digit(peek(), 16) < 0) {
-                    throw new Unreadable("an escape that is none", at);
-                }
-                at++;
+    private char escape() throws Unreadable {
+        if (skip('u')) {
+            for (int i = 0; i < 4; i++, at++) {
+                require(HexFormat.isHexDigit(peek()));
             }
-        } else if ("\"\\/bfnrt".indexOf(escaped) < 0) {
-            throw new Unreadable("an escape that is none", at - 1);
+            return (char) HexFormat.fromHexDigits(raw(at - 4, at));
         }
+        int index = "\"\\/bfnrt".indexOf(peek());
+        require(index >= 0);
+        at++;
+        return "\"\\/\b\f\n\r\t".charAt(index);
     }
 
     private void number() throws Unreadable {
-        if (peek() == '-') {
-            at++;
-        }
-        if (peek() == '0') {
-            at++;
-        } else {
+        skip('-');
+        if (!skip('0')) {
             digits();
         }
-        if (at < in.length && in[at] == '.') {
-            at++;
+        if (skip('.')) {
             digits();
         }
-        if (at < in.length && (in[at] == 'e' || in[at] == 'E')) {
-            at++;
-            if (peek() == '+' || peek() == '-') {
-                at++;
+        if (skip('e') || skip('E')) {
+            if (!skip('+')) {
+                skip('-');
             }
             digits();
         }
@@ -286,14 +237,12 @@ final class JsonCutter {
         while (at < in.length && in[at] >= '0' && in[at] <= '9') {
             at++;
         }
-        if (at == start) {
-            throw new Unreadable("no value", at);
-        }
+        require(at > start);
     }
 
     private void literal(String word) throws Unreadable {
         for (int i = 0; i < word.length(); i++) {
-            expect(word.charAt(i));
+            require(skip(word.charAt(i)));
         }
     }
 
@@ -304,64 +253,24 @@ final class JsonCutter {
     }
 
     private byte peek() throws Unreadable {
-        if (at >= in.length) {
-            throw new Unreadable("an early end", at);
-        }
+        require(at < in.length);
         return in[at];
     }
 
-    private void expect(char wanted) throws Unreadable {
-        if (peek() != wanted) {
-            throw new Unreadable("not what was wanted", at);
-        }
-        at++;
+    /** Passes the next byte if it is this one. */
+    private boolean skip(char wanted) {
+        boolean found = at < in.length && in[at] == wanted;
+        at += found ? 1 : 0;
+        return found;
     }
 
-    private byte either(char one, char other) throws Unreadable {
-        byte found = peek();
-        if (found != one && found != other) {
-            throw new Unreadable("not what was wanted", at);
+    private static void require(boolean isValid) throws Unreadable {
+        if (!isValid) {
+            throw new Unreadable();
         }
-        at++;
-        return found;
     }
 
     private String raw(int from, int to) {
         return new String(in, from, to - from, StandardCharsets.UTF_8);
-    }
-
-    /** Of a string with its quotation marks, its escapes resolved. */
-    private String text(int from, int to) {
-        String raw = raw(from + 1, to - 1);
-        if (raw.indexOf('\\') < 0) {
-            return raw;
-        }
-        StringBuilder text = new StringBuilder(raw.length());
-        for (int i = 0; i < raw.length(); i++) {
-            char next = raw.charAt(i);
-            if (next != '\\') {
-                text.append(next);
-                continue;
-            }
-            char escaped = raw.charAt(++i);
-            if (escaped == 'u') {
-                text.append((char) Integer.parseInt(raw, i + 1, i + 5, 16));
-                i += 4;
-            } else {
-                text.append(unescaped(escaped));
-            }
-        }
-        return text.toString();
-    }
-
-    private static char unescaped(char escaped) {
-        return switch (escaped) {
-            case 'b' -> '\b';
-            case 'f' -> '\f';
-            case 'n' -> '\n';
-            case 'r' -> '\r';
-            case 't' -> '\t';
-            default -> escaped;
-        };
     }
 }

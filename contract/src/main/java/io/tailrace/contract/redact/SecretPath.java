@@ -21,12 +21,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
     private static final String HEADERS = "headers";
 
     /** One step down. */
-    sealed interface Step {
-        /** Into an object, and not into an array. */
-        default boolean isField() {
-            return this instanceof Field;
-        }
-    }
+    sealed interface Step {}
 
     /**
      * @param name of the field; null for every field

@@ -4,13 +4,14 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +40,8 @@ public final class SecretPaths {
 
     private SecretPaths(Collection<SecretPath> paths) {
         ofPayload = paths.stream().filter(path -> path.header() == null).toList();
-        Set<String> headers = new HashSet<>();
-        paths.forEach(path -> {
-            String header = path.header();
-            if (header != null) {
-                headers.add(header);
-            }
-        });
-        ofHeaders = Set.copyOf(headers);
+        ofHeaders =
+                paths.stream().map(SecretPath::header).filter(Objects::nonNull).collect(Collectors.toSet());
     }
 
     /** @throws IllegalArgumentException when one of them is no path */

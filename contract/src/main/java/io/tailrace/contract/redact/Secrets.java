@@ -1,6 +1,7 @@
 package io.tailrace.contract.redact;
 
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.route.RoutePattern;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,17 +15,11 @@ public final class Secrets {
     /** No row has secrets. */
     public static final Secrets NONE = new Secrets(Map.of(), Map.of());
 
-    private static final String ALL = "*";
-
     private static final String REST = ".*";
 
     private final Map<String, SecretPaths> events;
     private final Map<String, SecretPaths> commands;
 
-    /**
-     * @param events by pattern: a name, whole segments followed by {@code .*}, or {@code *}
-     * @param commands by such a pattern
-     */
     private Secrets(Map<String, SecretPaths> events, Map<String, SecretPaths> commands) {
         this.events = events;
         this.commands = commands;
@@ -71,7 +66,7 @@ public final class Secrets {
     }
 
     private static boolean takes(String pattern, String plain) {
-        if (pattern.equals(ALL)) {
+        if (pattern.equals(RoutePattern.ALL)) {
             return true;
         }
         return pattern.endsWith(REST)
@@ -93,7 +88,7 @@ public final class Secrets {
     }
 
     private static String withoutVersion(String pattern) {
-        if (pattern.equals(ALL)) {
+        if (pattern.equals(RoutePattern.ALL)) {
             return pattern;
         }
         boolean isPrefix = pattern.endsWith(REST);

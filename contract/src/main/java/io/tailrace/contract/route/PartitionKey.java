@@ -2,6 +2,7 @@ package io.tailrace.contract.route;
 
 import io.tailrace.contract.header.HeaderName;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -19,7 +20,12 @@ public record PartitionKey(String text, String header) implements Comparable<Par
 
     private static final String OWN_HEADER = "header:";
 
-    private static final Map<String, PartitionKey> WORDS = words();
+    private static final Map<String, PartitionKey> WORDS = byText(
+            ORDERING_KEY,
+            new PartitionKey("correlation-id", HeaderName.CE_CORRELATIONID.key()),
+            new PartitionKey("row-id", HeaderName.CE_ID.key()),
+            new PartitionKey("tenant-id", HeaderName.CE_TENANTID.key()),
+            new PartitionKey("user-id", HeaderName.CE_USERID.key()));
 
     public PartitionKey {
         Objects.requireNonNull(text, "text");
@@ -59,20 +65,9 @@ public record PartitionKey(String text, String header) implements Comparable<Par
         return text;
     }
 
-    private static Map<String, PartitionKey> words() {
+    private static Map<String, PartitionKey> byText(PartitionKey... keys) {
         Map<String, PartitionKey> words = new LinkedHashMap<>();
-        words.put(ORDERING_KEY.text, ORDERING_KEY);
-        Map.of(
-                        "row-id", HeaderName.CE_ID,
-                        "tenant-id", HeaderName.CE_TENANTID,
-                        "user-id", HeaderName.CE_USERID,
-                        "correlation-id", HeaderName.CE_CORRELATIONID)
-                .entrySet()
-                .stream()
-                .sorted(Map.Entry.comparingByKey())
-                .forEach(each -> words.put(
-                        each.getKey(),
-                        new PartitionKey(each.getKey(), each.getValue().key())));
+        List.of(keys).forEach(key -> words.put(key.text, key));
         return words;
     }
 }

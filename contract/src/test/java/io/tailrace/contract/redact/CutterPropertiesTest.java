@@ -78,7 +78,7 @@ class CutterPropertiesTest {
             return;
         }
         boolean goesOn = taken < path.steps().size()
-                && node.kind == (path.steps().get(taken).isField() ? '{' : '[');
+                && node.kind == (path.steps().get(taken) instanceof SecretPath.Field ? '{' : '[');
         if (!goesOn) {
             node.isSecret = true;
             return;
