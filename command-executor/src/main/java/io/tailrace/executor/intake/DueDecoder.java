@@ -9,6 +9,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.intake.DueRecord.Arrival;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -70,8 +71,8 @@ final class DueDecoder implements RecordReader {
     @Override
     public DueRecord decode(ConsumerRecord<byte[], byte[]> read) throws Unreadable {
         Headers headers = KafkaHeaders.from(read.headers());
-        boolean released = read.topic().equals(redelivery)
-                || headers.text(HeaderName.FORWARDED_BY).isPresent();
+        Arrival arrival = arrivalOf(read.topic(), headers);
+        boolean released = arrival != Arrival.DIRECT;
         if (!headers.text(HeaderName.CE_SOURCE).equals(Optional.of(ownSource))) {
             throw new Unreadable("it needs ce_source, the database whose row it is");
         }
@@ -93,8 +94,15 @@ final class DueDecoder implements RecordReader {
                 read.key() == null ? Bytes.utf8(id.toString()) : Bytes.of(read.key()),
                 read.value() == null ? null : Bytes.of(read.value()),
                 headers,
-                released,
+                arrival,
                 row);
+    }
+
+    private Arrival arrivalOf(String topic, Headers headers) {
+        if (headers.text(HeaderName.FORWARDED_BY).isPresent()) {
+            return Arrival.FORWARDED;
+        }
+        return topic.equals(redelivery) ? Arrival.REDELIVERED : Arrival.DIRECT;
     }
 
     /** The place of a command is the order in which it became due: the offset of this record behind all earlier generations, in the epoch of its raw topic. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param key of the record, and so of every answer to it
  * @param value of the record, absent when it carries no payload
  * @param headers as read
- * @param released by the router from a lane: it is answered whatever becomes of it
+ * @param arrival how it reached this executor
  * @param row what it says of its row
  */
 public record DueRecord(
@@ -24,11 +24,26 @@ public record DueRecord(
         Bytes key,
         @Nullable Bytes value,
         Headers headers,
-        boolean released,
+        Arrival arrival,
         ClaimRequest row) {
 
     /** Of the record, its row and its headers, which are some twenty short ones. */
     private static final int OBJECTS = 2048;
+
+    /** How a record reached an executor. */
+    public enum Arrival {
+        /** On the due or routed topic. */
+        DIRECT,
+        /** From a lane of the router, on the redelivery topic. */
+        REDELIVERED,
+        /** From a lane, through an executor that lacks the handler. */
+        FORWARDED
+    }
+
+    /** Whether a lane waits for an answer, whatever becomes of the row. */
+    public boolean released() {
+        return arrival != Arrival.DIRECT;
+    }
 
     /** The command's name as the record has it; the row's is the true one. */
     public String name() {

@@ -94,7 +94,7 @@ final class EventDecoder implements RecordReader {
                 recordKey,
                 read.value() == null ? null : Bytes.of(read.value()),
                 withOrigin(headers, raw),
-                released,
+                released ? DueRecord.Arrival.REDELIVERED : DueRecord.Arrival.DIRECT,
                 row);
     }
 

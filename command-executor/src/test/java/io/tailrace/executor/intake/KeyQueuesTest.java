@@ -64,7 +64,7 @@ class KeyQueuesTest {
                 Bytes.utf8(id.toString()),
                 null,
                 Headers.empty(),
-                false,
+                DueRecord.Arrival.DIRECT,
                 new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false));
     }
 

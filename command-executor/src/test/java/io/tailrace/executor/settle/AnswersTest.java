@@ -145,7 +145,7 @@ class AnswersTest {
                 Bytes.utf8("o-1"),
                 payload == null ? null : Bytes.utf8(payload),
                 headers,
-                true,
+                DueRecord.Arrival.REDELIVERED,
                 new ClaimRequest(ID, "ns/shop", "o-1", place, turn, OptionalLong.empty(), false));
     }
 

@@ -1,17 +1,19 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.LetterIds;
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowPrefix;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.UnusableState;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.deadletter.NewerRows.Key;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -19,28 +21,16 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * Rows of one {@code x} that wait on the lanes of their keys, as the changelog of the router's store tells: one partition holds those of a
- * partition of the raw topic. Of a record only the key is looked at, and how the value begins; their layout is the router's {@code LaneCodec}'s, and a
- * test holds them together.
+ * partition of the raw topic.
  */
 final class WaitingRows {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** The sort of lane that has an ordering key. */
-    private static final int KEYED = 1;
-
-    /** How the value of a row begins: its layout, its place in sevens of bits, its state. */
-    private static final int LAYOUT = 1;
-
-    private static final int HALTED = 3;
-
-    /** The router stores a longer ordering key as its digest. */
-    private static final int MAX_KEY_LENGTH = 512;
-
     private final String x;
 
     /** By key: the rows on its lane, and whether the key stops there. */
-    private final Map<Key, NavigableMap<Place, Boolean>> waiting = new HashMap<>();
+    private final Map<LaneKey, NavigableMap<Place, Boolean>> waiting = new HashMap<>();
 
     /** @param x {@code events}, {@code commands} or a subscription */
     WaitingRows(String x) {
@@ -70,53 +60,32 @@ final class WaitingRows {
 
     /** Rows of the key that are on its lane, in order: whether the key stops at them. */
     NavigableMap<Place, Boolean> lane(Key key) {
-        Key stored = key.key().length() <= MAX_KEY_LENGTH
-                ? key
-                : new Key(key.source(), "sha-256:" + LetterIds.sha256(key.key()));
+        LaneKey stored = LaneKey.of(x, key.source(), key.key(), "");
         return waiting.getOrDefault(stored, Collections.emptyNavigableMap());
     }
 
     private void apply(ConsumerRecord<byte[], byte[]> record) {
-        Optional.ofNullable(record.key()).flatMap(this::rowOf).ifPresent(row -> {
+        if (record.key() == null) {
+            return;
+        }
+        Bytes rowKey = Bytes.of(record.key());
+        LaneKey key = LaneKey.read(new ByteReader(rowKey));
+        if (key.sort() == LaneKey.Sort.KEYED && key.x().equals(x)) {
+            NavigableMap<Place, Boolean> lane = waiting.computeIfAbsent(key, any -> new TreeMap<>());
             if (record.value() == null) {
-                waiting.getOrDefault(row.key(), new TreeMap<>()).remove(row.place());
+                lane.remove(LaneKey.placeOf(rowKey));
             } else {
-                waiting.computeIfAbsent(row.key(), any -> new TreeMap<>()).put(row.place(), isHalted(record.value()));
+                lane.put(LaneKey.placeOf(rowKey), isHalted(record.value()));
             }
-        });
+        }
     }
 
+    /** A row in the layout of a newer router counts as waiting. */
     private static boolean isHalted(byte[] row) {
-        int at = 1;
-        while (at < row.length && row[at] < 0) {
-            at++;
+        try {
+            return RowPrefix.read(new ByteReader(Bytes.of(row))).state() == RowState.HALTED;
+        } catch (UnusableState unknownLayout) {
+            return false;
         }
-        return row[0] == LAYOUT && at + 1 < row.length && row[at + 1] == HALTED;
-    }
-
-    private record Row(Key key, Place place) {}
-
-    /** Sort, x, source and key, each text with its length, then the place. Empty for a row of another kind. */
-    private Optional<Row> rowOf(byte[] bytes) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (in.get() != KEYED || !text(in).equals(x)) {
-            return Optional.empty();
-        }
-        Key key = new Key(text(in), text(in));
-        return Optional.of(new Row(key, Place.unpacked(in.getLong())));
-    }
-
-    private static String text(ByteBuffer in) {
-        int length = 0;
-        int shift = 0;
-        int part;
-        do {
-            part = in.get();
-            length |= (part & 0x7F) << shift;
-            shift += 7;
-        } while ((part & 0x80) != 0);
-        byte[] bytes = new byte[length];
-        in.get(bytes);
-        return new String(bytes, StandardCharsets.UTF_8);
     }
 }

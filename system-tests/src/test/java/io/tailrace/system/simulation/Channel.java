@@ -83,7 +83,7 @@ record Channel(String name, RowTable table, String source) {
                 Objects.requireNonNullElse(sent.key(), Bytes.utf8("")),
                 sent.value(),
                 isOfEvents() ? headers.with(HeaderName.PAYLOAD, "inline") : headers,
-                released,
+                released ? DueRecord.Arrival.REDELIVERED : DueRecord.Arrival.DIRECT,
                 row);
     }
 
