@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
@@ -25,9 +24,6 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides where and when one client starts to read its partitions. For the intake's thread.
- *
- * <p>Keys move to an added partition. It therefore waits for its first record, and then until the group has processed what the lower
- * partitions held at that time.
  */
 final class StartOffsets {
 
@@ -40,8 +36,7 @@ final class StartOffsets {
     /** By routed topic, as the current client first saw them. */
     private final Map<String, String> tags = new HashMap<>();
 
-    /** By added partition: the offsets that the group must reach first. */
-    private final Map<TopicPartition, Map<TopicPartition, Long>> barriers = new HashMap<>();
+    private final PartitionBarriers barriers = new PartitionBarriers(this::highWatermarks);
 
     StartOffsets(TailraceConfig config, Feed feed, Duration timeout) {
         this.config = config;
@@ -88,7 +83,7 @@ final class StartOffsets {
         }
         if (!added.isEmpty()) {
             consumer.endOffsets(added, timeout).forEach((partition, end) -> {
-                if (end == 0 || !lowerAreProcessed(consumer, partition)) {
+                if (!barriers.isOpen(partition, end, lower -> consumer.committed(lower, timeout))) {
                     readable.remove(partition);
                 }
             });
@@ -97,20 +92,8 @@ final class StartOffsets {
         return readable;
     }
 
-    private boolean lowerAreProcessed(KafkaConsumer<?, ?> consumer, TopicPartition added) {
-        Map<TopicPartition, Long> ends = barriers.computeIfAbsent(added, this::endsOfLower);
-        Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(ends.keySet(), timeout);
-        return ends.entrySet().stream().allMatch(end -> {
-            OffsetAndMetadata at = committed.get(end.getKey());
-            return at != null && at.offset() >= end.getValue();
-        });
-    }
-
     /** High watermarks: committed events of a moved key may stand behind another router's open transaction. */
-    private Map<TopicPartition, Long> endsOfLower(TopicPartition added) {
-        List<TopicPartition> lower = IntStream.range(0, added.partition())
-                .mapToObj(number -> new TopicPartition(added.topic(), number))
-                .toList();
+    private Map<TopicPartition, Long> highWatermarks(List<TopicPartition> lower) {
         try (Admin admin = Clients.admin(config.kafka())) {
             return Ask.offsets(admin, lower, OffsetSpec.latest());
         }

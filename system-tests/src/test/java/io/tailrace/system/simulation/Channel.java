@@ -62,7 +62,7 @@ record Channel(String name, RowTable table, String source) {
     }
 
     /** Reads a record as the product's decoders do. */
-    DueRecord read(Sent sent, long offset) {
+    DueRecord read(Sent sent, int partition, long offset) {
         boolean released = sent.topic().equals(redelivery());
         Headers headers = sent.headers();
         Place seq = headers.place(HeaderName.SEQ).orElseThrow();
@@ -78,7 +78,7 @@ record Channel(String name, RowTable table, String source) {
                 headers.kind().filter(Kind.BURY::equals).isPresent(),
                 isOfEvents() ? content(sent, seq) : null);
         return new DueRecord(
-                new TopicPartition(sent.topic(), 0),
+                new TopicPartition(sent.topic(), partition),
                 offset,
                 Objects.requireNonNullElse(sent.key(), Bytes.utf8("")),
                 sent.value(),

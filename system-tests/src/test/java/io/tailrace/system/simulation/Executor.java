@@ -50,14 +50,13 @@ final class Executor {
     private final World world;
     private final Channel channel;
     private final RowTable table;
-    private final Map<String, List<DueRecord>> open;
-    private final Map<String, Long> offsets = new HashMap<>();
+    private final Map<String, Partitions> open = new TreeMap<>();
 
     Executor(World world, Channel channel) {
         this.world = world;
         this.channel = channel;
         this.table = channel.table();
-        this.open = new TreeMap<>(Map.of(channel.source(), new ArrayList<>(), channel.redelivery(), new ArrayList<>()));
+        List.of(channel.source(), channel.redelivery()).forEach(topic -> open.put(topic, new Partitions(topic)));
     }
 
     private Row row(UUID id) {
@@ -70,15 +69,18 @@ final class Executor {
 
     /** The router has written a record for executors. */
     void send(Sent sent) {
-        long offset = offsets.merge(sent.topic(), 1L, Long::sum) - 1;
-        Objects.requireNonNull(open.get(sent.topic())).add(channel.read(sent, offset));
+        Objects.requireNonNull(open.get(sent.topic())).append(sent, channel);
+    }
+
+    void multiplyPartitions(int factor) {
+        Objects.requireNonNull(open.get(channel.source())).multiply(factor);
     }
 
     InHand inHand() {
         Set<String> keys = new HashSet<>();
         Set<UUID> ids = new HashSet<>();
         open.values()
-                .forEach(records -> records.forEach(record -> {
+                .forEach(records -> records.unfinished().forEach(record -> {
                     keys.add(record.row().orderingKey());
                     ids.add(record.row().id());
                 }));
@@ -93,7 +95,10 @@ final class Executor {
      */
     int run(int records, End end) throws SQLException {
         int left = records;
-        for (List<DueRecord> topic : List.copyOf(open.values())) {
+        List<List<DueRecord>> readable = open.values().stream()
+                .flatMap(topic -> topic.readable().stream())
+                .toList();
+        for (List<DueRecord> topic : readable) {
             Set<String> blocked = new HashSet<>();
             for (DueRecord head : List.copyOf(topic)) {
                 String key = Objects.requireNonNull(head.row().orderingKey());
@@ -127,6 +132,8 @@ final class Executor {
         }
         if (end == End.WELL) {
             topic.removeIf(each -> look.finished().stream().anyMatch(finished -> finished.offset() == each.offset()));
+        } else {
+            open.values().forEach(Partitions::reassign);
         }
         return !look.finished().isEmpty();
     }

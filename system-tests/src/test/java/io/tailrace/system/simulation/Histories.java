@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Makes histories, one of each seed. Each takes only some kinds of steps: what two of them bring about together is lost when all kinds are in every
@@ -51,12 +52,16 @@ final class Histories {
         }
         boolean hasEvents = random.nextInt(3) == 0;
         boolean hasCommands = !hasEvents || random.nextBoolean();
+        if (hasEvents && random.nextBoolean()) {
+            kinds.add(() -> new Step.AddPartitions(2 + random.nextInt(2)));
+        }
         for (int i = kinds.size() / 2; i >= 0; i--) {
             kinds.add(this::work);
             kinds.add(() -> hasCommands && (!hasEvents || random.nextBoolean()) ? command() : event());
         }
         List<Step> steps = IntStream.range(0, 4 + random.nextInt(30))
                 .mapToObj(i -> kinds.get(random.nextInt(kinds.size())).get())
+                .flatMap(step -> step instanceof Step.AddPartitions ? betweenEvents(step) : Stream.of(step))
                 .toList();
         return new History(random.nextInt(3) == 0 ? 3 : 1_000, atLeastOnce, steps);
     }
@@ -95,6 +100,15 @@ final class Histories {
             faults.add(() -> new Step.Tear(any(new String[] {"lane", "parked", "due"})));
         }
         return faults;
+    }
+
+    /** Added partitions matter only to a key with events on both sides of the change. */
+    private Stream<Step> betweenEvents(Step step) {
+        String key = key();
+        return Stream.of(
+                new Step.Event(name(), key, Channel.HANDLED, any(SCRIPTS)),
+                step,
+                new Step.Event(name(), key, Channel.HANDLED, ""));
     }
 
     private Step work() {

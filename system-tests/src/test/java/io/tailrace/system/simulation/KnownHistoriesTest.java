@@ -74,6 +74,18 @@ class KnownHistoriesTest {
                     Command r3 k1 PT0S R
                     Command r4 k1 PT0S -
                     """),
+            Map.entry("partitions that are added twice over a backlog", """
+                    lanes 1000 exactly-once
+                    Event r1 k1 c -
+                    Event r2 k2 c F
+                    AddPartitions 2
+                    Event r3 k1 c -
+                    Event r4 k2 c -
+                    AddPartitions 3
+                    Execute 1 UNSAID
+                    Event r5 k1 c -
+                    Event r6 k2 c -
+                    """),
             Map.entry("a clock that is set back", """
                     lanes 1000 exactly-once
                     Command r1 k1 PT0S FF

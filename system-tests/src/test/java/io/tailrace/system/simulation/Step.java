@@ -296,4 +296,14 @@ sealed interface Step {
             world.broker().up(Routing.topic(topic));
         }
     }
+
+    /** The router delivers what is committed; then the partitions of the subscription's topic are multiplied over that backlog. */
+    record AddPartitions(int factor) implements Step {
+        @Override
+        public void in(World world) throws SQLException {
+            world.publish(World.EVERYTHING, 0);
+            world.route(World.EVERYTHING);
+            world.multiplyPartitions(factor);
+        }
+    }
 }

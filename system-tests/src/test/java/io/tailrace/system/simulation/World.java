@@ -253,6 +253,10 @@ final class World implements AutoCloseable {
         }
     }
 
+    void multiplyPartitions(int factor) {
+        executors.get(1).multiplyPartitions(factor);
+    }
+
     void lower() {
         router.restart(new Setup(
                 router.setup().laneRows(), LOWERED_BYTES, router.setup().atLeastOnce()));

@@ -13,10 +13,11 @@
  *
  * {@link io.tailrace.system.simulation.Step} lists them: what applications and operators do, how far each part comes, crashes between and within
  * transactions, an old state directory that is used again, a failover that loses the last commits, clocks that are set, limits that are lowered, destinations
- * that are down, records that a broker refuses, routes that are reloaded, an altered publication, new partitions of the outbox.
+ * that are down, records that a broker refuses, routes that are reloaded, an altered publication, new partitions of the outbox
+ * and of a subscription's topic.
  * {@link io.tailrace.system.simulation.Histories} draws them by a seed; each history takes only some kinds.
  *
- * <p>Not played: changed partitions of Kafka topics (there is one router task), the engine's recovery itself, and a failover that loses the
+ * <p>Not played: partitions added to Tailrace's own topics (there is one router task), the engine's recovery itself, and a failover that loses the
  * completion of an event.
  *
  * <h2>Model</h2>
