@@ -97,7 +97,9 @@ class ArchitectureTest {
     };
 
     /** Classes that may read the time of the machine or sleep, each with its reason. */
-    private static final Set<String> OWN_TIME = Set.of();
+    private static final Set<String> OWN_TIME = Set.of(
+            // Estimates the broker's retention limit, which follows the machine's time and no injected clock.
+            ROOT + "broker.GroupBeginning");
 
     /** Constructors with more than seven parameters, each with its reason. Records of configuration are free. */
     private static final Set<String> MANY_PARAMETERS = Set.of();
