@@ -48,7 +48,8 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                SET status = 'PENDING', attempts = ?, reason = ?, last_error = ?, not_before = to_timestamp(?::bigint / 1000.0),
                    first_failed_at = to_timestamp(?::bigint / 1000.0), failed_at = to_timestamp(?::bigint / 1000.0)
              WHERE c.ctid = (SELECT t.ctid FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %1$s t
-                              WHERE %2$s AND t.turn = ? AND t.status IN ('PENDING', 'DEAD') AND t.last_error LIKE 'WorkerDied%%'
+                              WHERE %2$s AND t.turn = ? AND t.status IN ('PENDING', 'DEAD')
+                                AND ceil(extract(epoch FROM t.failed_at) * 1000) = ?::bigint
                                 FOR UPDATE OF t SKIP LOCKED)""";
 
     private static final String HALTS =
@@ -176,12 +177,12 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
     }
 
     /**
-     * Removes a provisional failure that was stamped before a run. Does nothing if the row is locked or has another revision.
+     * Removes a provisional failure that was stamped before a run. Does nothing if the row is locked or has another stamp.
      *
-     * @param request with the revision of the provisional stamp
+     * @param failure identified by revision and time: if its commit failed, another worker may have stamped the same revision
      * @param before the row's state before that stamp; revision and place are not restored
      */
-    public void acquit(Connection connection, ClaimRequest request, CommandRow.Progress before) throws SQLException {
+    public void acquit(Connection connection, Stamp failure, CommandRow.Progress before) throws SQLException {
         Sql.run(
                 connection,
                 REFUND.formatted(table, rowCondition),
@@ -192,8 +193,9 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                 before.firstFailedMillis(),
                 before.failedMillis(),
                 channel,
-                request.id(),
-                request.turn());
+                failure.id(),
+                failure.turn(),
+                failure.failedMillis());
     }
 
     /** The leases of external handlers. */

@@ -1,8 +1,8 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.intake.Task;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** The in-memory state of a row between two of its claims. A crash loses it, and the row runs again. One worker uses it at a time. */
@@ -19,8 +19,9 @@ final class ClaimState implements Task.Memo {
     @Nullable
     ExternalRun external;
 
-    /** The revision that a provisional failure gave the row; see {@link CrashSuspects}. */
-    OptionalInt revision = OptionalInt.empty();
+    /** The last provisional failure. The row keeps its revision after a refund; see {@link CrashSuspects}. */
+    @Nullable
+    Stamp failure;
 
     /** The row's state before its provisional failure; null while the row has no such failure. */
     CommandRow.@Nullable Progress beforeFailure;

@@ -11,7 +11,6 @@ import io.tailrace.executor.settle.Answers;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +29,13 @@ record CrashSuspects(Channel channel) {
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
     Claim claim(Connection connection, Task task) throws SQLException {
         RowTable table = channel.table();
-        ClaimRequest request = request(task);
-        CommandRow.Progress before = ClaimState.of(task).beforeFailure;
-        if (before != null) {
-            table.acquit(connection, request, before);
+        ClaimRequest request = task.record().row();
+        ClaimState state = ClaimState.of(task);
+        if (state.failure != null) {
+            request = request.at(state.failure.turn());
+            if (state.beforeFailure != null) {
+                table.acquit(connection, state.failure, state.beforeFailure);
+            }
         }
         Claim claim = table.claim(connection, request);
         if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.theRow())) {
@@ -64,7 +66,7 @@ record CrashSuspects(Channel channel) {
         Stamp stamp = Stamper.write(connection, channel.table(), claim, failure, false);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
         ClaimState state = ClaimState.of(task);
-        state.revision = OptionalInt.of(stamp.turn());
+        state.failure = stamp;
         state.beforeFailure = claim.theRow().progress();
         connection.commit();
         task.countSuspect();
@@ -101,15 +103,10 @@ record CrashSuspects(Channel channel) {
 
     private void refund(Connection connection, Task task) throws SQLException {
         ClaimState state = ClaimState.of(task);
-        if (state.beforeFailure != null) {
-            channel.table().acquit(connection, request(task), state.beforeFailure);
+        if (state.failure != null && state.beforeFailure != null) {
+            channel.table().acquit(connection, state.failure, state.beforeFailure);
             connection.commit();
             state.beforeFailure = null;
         }
-    }
-
-    private static ClaimRequest request(Task task) {
-        ClaimRequest request = task.record().row();
-        return request.at(ClaimState.of(task).revision.orElse(request.turn()));
     }
 }

@@ -28,7 +28,7 @@ final class Decisions {
     /** Error class of a failure that the handler returned. */
     static final String RETURNED = "Failure";
 
-    /** What stands on a row that ended its process. */
+    /** The error of a row that crashed its process. Stored format: executors of every release compare the whole text. */
     static final ErrorTrail WORKER_DIED =
             ErrorTrail.of("WorkerDied", "worker died: its process ended while it ran this");
 

@@ -84,17 +84,17 @@ class DeliveryTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 1, 0, false));
-            assertThat(table.dead(connection, claim, 1, Reason.RETRIES_EXHAUSTED, "WorkerDied: worker died", false))
-                    .isPresent();
+            Stamp failure = table.dead(connection, claim, 1, Reason.RETRIES_EXHAUSTED, "any text", false)
+                    .orElseThrow();
             connection.commit();
             ClaimRequest next = request(id, "k", 1, 1, false);
-            table.acquit(
-                    connection, request(id, "k", 1, 5, false), claim.theRow().progress());
-            assertThat(table.claim(connection, next).verdict())
-                    .as("of another turn")
-                    .isEqualTo(Verdict.DEAD);
+            Stamp otherRevision = new Stamp(id, 5, 1, failure.place(), 0, null, null, failure.failedMillis());
+            Stamp otherTime = new Stamp(id, 1, 1, failure.place(), 0, null, null, 1L);
+            table.acquit(connection, otherRevision, claim.theRow().progress());
+            table.acquit(connection, otherTime, claim.theRow().progress());
+            assertThat(table.claim(connection, next).verdict()).isEqualTo(Verdict.DEAD);
             connection.rollback();
-            table.acquit(connection, next, claim.theRow().progress());
+            table.acquit(connection, failure, claim.theRow().progress());
             Claim again = table.claim(connection, next);
             assertThat(again.verdict()).isEqualTo(Verdict.RUN);
             assertThat(again.theRow().progress().attempts()).isZero();
