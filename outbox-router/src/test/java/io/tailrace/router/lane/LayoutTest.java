@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowPrefix;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -12,6 +14,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.state.Notes;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +80,26 @@ class LayoutTest {
     void whatANewerReleaseWroteOrWhatIsTornIsSaidSo() {
         assertThatThrownBy(() -> LaneCodec.lane(Bytes.of(new byte[] {2, 0}))).hasMessageContaining("newer release");
         assertThatThrownBy(() -> LaneCodec.row(Bytes.of(new byte[] {1, 9, 2}))).hasMessageContaining("torn");
+    }
+
+    @Test
+    void constantsThatAreStoredByPositionKeepTheirOrder() {
+        assertThat(LaneKey.Sort.values()).startsWith(LaneKey.Sort.KEYED, LaneKey.Sort.ROW, LaneKey.Sort.DESTINATION);
+        assertThat(Notes.Section.values())
+                .startsWith(
+                        Notes.Section.FINISHED_ROWS,
+                        Notes.Section.KEYS_WITH_DEAD_LETTERS,
+                        Notes.Section.SCHEDULED_COMMANDS,
+                        Notes.Section.LATEST_INSTANT,
+                        Notes.Section.ABSENT_SUBSCRIPTIONS,
+                        Notes.Section.EPOCHS,
+                        Notes.Section.QUEUE_POSITION);
+        golden(new Notes(new MemoryStore(), Notes.Section.EPOCHS).key().done(), "06");
+        golden(
+                new RowPrefix(new Place(0, 9), RowState.HALTED)
+                        .writeTo(new ByteWriter(3))
+                        .done(),
+                "010903");
     }
 
     private static void golden(Bytes actual, String expected) {
