@@ -17,7 +17,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
@@ -77,9 +76,8 @@ public final class HaltedKeys {
         if (keyed.isEmpty()) {
             return Halts.NONE;
         }
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
+
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(ClientSettings.consumer(config.kafka()))) {
             if (consumer.partitionsFor(changelog).isEmpty()) {
                 // Deleted, or of another cluster: nothing is known, and a key may stop all the same.
                 return new Halts(Map.of(), false);

@@ -24,12 +24,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Counts the newer rows of a key that were delivered while an event was a dead letter. What the router has passed in the raw topic, behind
@@ -72,9 +69,8 @@ final class NewerRows {
         if (keyed.isEmpty()) {
             return Map.of();
         }
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
+
+        try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(ClientSettings.consumer(config.kafka()))) {
             int partitions =
                     KeyPartitions.original(config, consumer.partitionsFor(raw).size());
             Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
@@ -100,7 +96,8 @@ final class NewerRows {
             Set<String> dead,
             Deadline deadline) {
         WaitingRows waiting = new WaitingRows(Topics.EVENTS);
-        boolean isComplete = waiting.read(consumer, waitingRows(partition), deadline);
+        boolean isComplete =
+                waiting.read(consumer, new TopicPartition(group + "-parked-changelog", partition), deadline);
         Tally tally = new Tally(letters, dead, waiting);
         TopicPartition from = new TopicPartition(raw, partition);
         long begin = consumer.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
@@ -147,25 +144,15 @@ final class NewerRows {
     private Map<TopicPartition, Long> passed() {
         Map<TopicPartition, Long> passed = new HashMap<>();
         try (Admin admin = Clients.admin(config.kafka())) {
-            Map<TopicPartition, OffsetAndMetadata> offsets =
-                    Ask.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
-            offsets.forEach((partition, offset) -> {
-                if (offset != null) {
-                    passed.put(partition, offset.offset());
-                }
-            });
+            Ask.committed(admin, group).forEach((partition, offset) -> passed.put(partition, offset.offset()));
         }
         return passed;
-    }
-
-    private TopicPartition waitingRows(int partition) {
-        return new TopicPartition(group + "-parked-changelog", partition);
     }
 
     /** Where the rows of the key are: the partitioner of all who write such topics. */
     static int partitionOf(DeadLetter letter, int partitions) {
         byte[] key = Bytes.utf8(letter.orderingKey().orElse("")).array();
-        return Utils.toPositive(Utils.murmur2(key)) % partitions;
+        return KeyPartitions.of(key, partitions);
     }
 
     /** Whose lane the row of a letter is on. */

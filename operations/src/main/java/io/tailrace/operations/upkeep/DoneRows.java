@@ -46,6 +46,13 @@ public final class DoneRows {
             DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
                 AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.id AND o.occurred_at = t.occurred_at)""";
 
+    private static final String GIVE_UP = """
+            UPDATE ONLY %1$s d SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL
+            WHERE d.status = 'DEAD' AND NOT d.halts AND d.ctid = ANY (ARRAY(
+                SELECT c.ctid FROM ONLY %1$s c WHERE c.ctid > ?::tid AND c.ctid < ?::tid
+                    AND c.status = 'DEAD' AND NOT c.halts AND c.failed_at < clock_timestamp() - ? * interval '1 millisecond'
+                    LIMIT %2$s FOR UPDATE SKIP LOCKED))""";
+
     private static final String NO_REPLICA_IDENTITY = "55000";
 
     private final String schema;
@@ -113,6 +120,20 @@ public final class DoneRows {
             Sql.run(connection, sql, stretch.after(), stretch.before());
             return Optional.empty();
         });
+    }
+
+    /** Cancels commands that have been dead for so long, unless they are locked or stop their key. Returns how many. */
+    public static long giveUpCommands(Connection connection, TableNames names, Duration age, Waiting waiting)
+            throws SQLException {
+        AtomicLong rows = new AtomicLong();
+        Sweep.over(connection, names.qualified(names.internalCommand()), waiting, stretch -> {
+            String sql = GIVE_UP.formatted(stretch.table(), Sweep.ROWS);
+            int changed = Sql.run(connection, sql, stretch.after(), stretch.before(), age.toMillis());
+            rows.addAndGet(changed);
+            // What is changed is not found again: the stretch is asked from its beginning until nothing is left.
+            return changed == Sweep.ROWS ? Optional.of(stretch.after()) : Optional.empty();
+        });
+        return rows.get();
     }
 
     /** The name of the table. */

@@ -68,7 +68,7 @@ final class Retention {
                 expire(subscription);
             }
             // Those whose letter is not there: it was lost with its topic, or a crash came before the row was given up.
-            long rows = new DeadRows(tables).giveUpOlderThan(connection, times.dead(), waiting);
+            long rows = DoneRows.giveUpCommands(connection, tables, times.dead(), waiting);
             if (rows > 0) {
                 LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
             }

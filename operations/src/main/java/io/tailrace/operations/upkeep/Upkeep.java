@@ -214,9 +214,10 @@ public final class Upkeep implements Part {
         return afterFailure(again, why);
     }
 
-    /** An undefined column (42703) means that the schema is older than this release. */
+    /** An undefined column (42703) or table (42P01) means that the schema is older than this release. */
     static String describe(Exception why) {
-        boolean isOldSchema = why instanceof SQLException sql && "42703".equals(sql.getSQLState());
+        boolean isOldSchema = why instanceof SQLException sql
+                && ("42703".equals(sql.getSQLState()) || "42P01".equals(sql.getSQLState()));
         return isOldSchema ? "the schema is too old, run tailrace db migrate: " + why : why.toString();
     }
 

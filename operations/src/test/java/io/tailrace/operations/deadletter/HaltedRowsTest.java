@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.operations.Tables;
 import io.tailrace.operations.command.Commands;
-import io.tailrace.operations.upkeep.DeadRows;
+import io.tailrace.operations.upkeep.DoneRows;
 import io.tailrace.operations.upkeep.InHand;
 import io.tailrace.operations.upkeep.OverdueDeliveries;
 import io.tailrace.operations.upkeep.OverdueRows;
@@ -52,8 +52,8 @@ class HaltedRowsTest {
                             .count(connection, OVERDUE, InHand.NONE, WAITING)
                             .pending())
                     .isEqualTo(1);
-            assertThat(new DeadRows(tables.config.source().tables())
-                            .giveUpOlderThan(connection, Duration.ofDays(30), WAITING))
+            assertThat(DoneRows.giveUpCommands(
+                            connection, tables.config.source().tables(), Duration.ofDays(30), WAITING))
                     .isEqualTo(1);
         }
         assertThat(tables.column(0x11, "status")).isEqualTo("DEAD");

@@ -29,8 +29,9 @@ class UpkeepTest {
     }
 
     @Test
-    void aMissingColumnNamesTheMigration() {
+    void aMissingColumnOrTableNamesTheMigration() {
         assertThat(Upkeep.describe(new SQLException("no column", "42703"))).contains("tailrace db migrate");
+        assertThat(Upkeep.describe(new SQLException("no table", "42P01"))).contains("tailrace db migrate");
         assertThat(Upkeep.describe(new SQLException("disk full", "53100"))).doesNotContain("migrate");
     }
 }
