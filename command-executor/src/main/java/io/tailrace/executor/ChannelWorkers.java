@@ -52,7 +52,6 @@ final class ChannelWorkers implements AutoCloseable {
     private volatile @Nullable AnswerWriter answers;
     private volatile @Nullable Intake intake;
 
-    /** Opens nothing yet. */
     ChannelWorkers(TailraceConfig config, String name, ExecutorMetrics metrics) {
         this.config = config;
         this.name = name;
@@ -134,14 +133,14 @@ final class ChannelWorkers implements AutoCloseable {
         drain();
         AnswerWriter writer = answers;
         if (writer != null) {
-            // Before the consumer closes, so that its last offset commit covers the acknowledged answers.
+            // Before the consumer closes, so that its last offset commit covers the acknowledged replies.
             writer.close();
         }
         for (AutoCloseable resource = resources.poll(); resource != null; resource = resources.poll()) {
             try {
                 resource.close();
             } catch (Exception e) {
-                LOG.warn("{} did not close", resource.getClass().getSimpleName(), e);
+                LOG.warn("Failed to close {}", resource.getClass().getSimpleName(), e);
             }
         }
     }
@@ -151,13 +150,13 @@ final class ChannelWorkers implements AutoCloseable {
         try {
             if (!queues.awaitIdle(config.executor().stopTimeout())) {
                 LOG.info(
-                        "Handlers of {} still run after the stop timeout, they are interrupted: {}",
+                        "Interrupting handlers of {} that are still running after the stop timeout: {}",
                         name,
                         queues.running());
                 guard.stopAll();
                 if (!queues.awaitIdle(AFTER_INTERRUPT)) {
                     LOG.warn(
-                            "Handlers of {} ignore the interrupt, their transactions roll back: {}",
+                            "Handlers of {} ignore the interrupt; their transactions will roll back: {}",
                             name,
                             queues.running());
                 }

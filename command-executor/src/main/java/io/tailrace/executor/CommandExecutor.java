@@ -41,16 +41,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the commands of one source that are due, and handles its events for the subscriptions that there are handlers for. Any number of them share the work as members of one consumer group. Thread-safe; single
- * use.
+ * Runs the handlers for the due commands and subscribed events of one source database. Any number of executors share
+ * the work as members of a consumer group. Thread-safe; single use.
  *
- * <p>Needs the tables in its database and the topics of its namespace; an outage of either is waited out and uses no attempt.
+ * <p>The executor needs the Tailrace tables and the topics of its namespace. During a database or Kafka outage it
+ * waits, and rows use no attempt.
  */
 public final class CommandExecutor implements Part {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandExecutor.class);
 
-    /** What {@link #start} waits for a refusal by Kafka before it goes on in the background. */
+    /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
     private static final Duration FIRST_WORD = Duration.ofSeconds(10);
 
     private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
@@ -68,7 +69,7 @@ public final class CommandExecutor implements Part {
 
     private Handlers handlers;
 
-    /** By which subscriptions find the topics of their events. */
+    /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
 
     private Health own = new Health(State.NEW, "");
@@ -77,11 +78,12 @@ public final class CommandExecutor implements Part {
     private boolean awaited = true;
 
     /**
-     * Opens nothing yet.
+     * Creates an executor. No connection is opened before {@link #start}.
      *
-     * @param config with one source
-     * @param handlers what runs; a command whose name no running executor has is treated as {@code executor.on-missing-handler} says
-     * @param clock of this machine, for snoozes only: what is due is for the clock of the database to say
+     * @param config a configuration with exactly one source
+     * @param handlers the application's handlers; {@code executor.on-missing-handler} applies to a command that no
+     *     running executor handles
+     * @param clock the local clock, used for snoozes; the database clock decides when a row is due
      */
     public CommandExecutor(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
         this.config = config;
@@ -103,7 +105,7 @@ public final class CommandExecutor implements Part {
     public void start() {
         synchronized (this) {
             if (own.state() != State.NEW) {
-                throw new IllegalStateException("an executor is started once; make another one");
+                throw new IllegalStateException("an executor can be started only once; create a new one");
             }
             own = new Health(State.STARTING, "");
             try {
@@ -117,7 +119,7 @@ public final class CommandExecutor implements Part {
         awaitFirstWord();
     }
 
-    /** Subscriptions look for their events in the topics of these routes too, within some seconds. */
+    /** Subscriptions start reading the topics of new routes within a few seconds. */
     @Override
     public void reload(RouterConfig changed) {
         routes = changed.routes();
@@ -195,7 +197,7 @@ public final class CommandExecutor implements Part {
             } catch (KafkaException unreachable) {
                 String why = KafkaErrors.describe(unreachable, config.kafka());
                 if (!told) {
-                    LOG.warn("The executor starts when it can. {}", why);
+                    LOG.warn("The executor cannot start yet and keeps retrying. {}", why);
                     told = true;
                 }
                 become(State.WAITING, why);
@@ -233,19 +235,19 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    /** Said in the log only if there is nobody else to say it to. */
+    /** Logs the refusal only if {@link #start} has returned and can no longer throw it. */
     private synchronized void giveUp(String refusal) {
         if (!awaited) {
-            LOG.error("Executor does not start: source={} {}", config.source().name(), refusal);
+            LOG.error("Executor failed to start: source={} {}", config.source().name(), refusal);
         }
         become(State.FAILED, refusal);
     }
 
-    /** A refusal should meet whoever starts it, not whoever reads the log later. */
+    /** Waits briefly, so that a refusal reaches the caller of {@link #start} as an exception. */
     private void awaitFirstWord() {
         try {
             if (!kafkaKnown.await(FIRST_WORD.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.info("Kafka has not answered yet, the start goes on in the background");
+                LOG.info("Kafka has not responded yet; startup continues in the background");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The steps of an executor's start that need no server. */
+/** The executor's startup checks that need neither the database nor Kafka. */
 public final class ExecutorChecks {
 
     private ExecutorChecks() {}
 
-    /** Each throws {@link StartRefused} or passes, whatever the others do. */
+    /** Returns independent checks. Each throws {@link StartRefused} on failure. */
     public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
         List<Runnable> checks = new ArrayList<>();
         new TreeMap<>(config.executor().webhooks())

@@ -39,21 +39,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles events of a subscription in the process that has published them, right after their commit, without the way through Kafka. The
- * event comes that way all the same. Whichever of the two is second finds the inbox row of the first and does nothing; so what is
- * dispatched here need not go well, and nobody has to remember what was.
+ * Handles events in the publishing process right after their commit, without waiting for Kafka. The event also reaches
+ * its subscription through Kafka. The second delivery finds the inbox row of the first and does nothing, so callers
+ * need not track or retry failures.
  *
- * <p>The handler runs on the calling thread, in a transaction of its own with its inbox row. A failure takes all of that back, leaves no
- * row and uses no attempt: the subscription handles the event when it comes. Events with an ordering key are refused: they would overtake those of
- * their key that are still on their way.
+ * <p>The handler runs on the calling thread, in a new transaction that also writes the inbox row. The event is read
+ * from the outbox to prove that it is committed. A failure is rolled back and uses no attempt, because an inbox row
+ * unknown to the router would never be retried. Events with an ordering key are rejected, because they would overtake
+ * earlier events of their key.
  *
- * <p>Thread-safe. {@link #close} ends a timer; it waits for nobody.
+ * <p>Thread-safe. {@link #close} stops a timer and does not wait for running handlers.
  */
 public final class FastPath implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FastPath.class);
 
-    /** The claim asks for one, and none is ever written: a failure leaves no row. */
+    /** A placeholder that the claim requires. It is never stored, because a failure leaves no row. */
     private static final Place NO_PLACE = new Place(0, 0);
 
     private final SubscriptionConfig subscription;
@@ -65,47 +66,47 @@ public final class FastPath implements AutoCloseable {
     private final RunGuard guard = new RunGuard();
     private final FastPathMetrics metrics;
 
-    /** What became of an event. */
+    /** The outcome of dispatching one event. */
     public enum Outcome {
-        /** Its handler went well, and that is committed. */
+        /** The handler succeeded and its transaction committed. */
         HANDLED,
-        /** It had been handled before. */
+        /** The event was already handled. */
         DUPLICATE,
-        /** A worker of the subscription, or another application, has it now. */
+        /** An executor or another application is handling the event now. */
         RUNNING,
-        /** It was tried before and waits for its next attempt, or is dead, or its name is held: it is the subscription's. */
+        /** The event is left to the subscription: it awaits a retry, is a dead letter, or has a paused name. */
         WAITING,
         /**
-         * Its handler did not go well, or the database did not, and all of it was taken back; or the calling thread was interrupted before it
-         * began. The subscription tries it when it comes.
+         * The handler or the database failed and the transaction was rolled back, or the calling thread was interrupted
+         * before the run. The subscription handles the event when it arrives through Kafka.
          */
         FAILED,
-        /** The subscription does not take it, or this process has no handler for it, or it is switched off here. */
+        /** The event does not match the subscription, or its handler is missing or switched off in this process. */
         NOT_TAKEN,
         /**
-         * The outbox has no such event that others can see: its transaction has not been committed, it was published as a message, or two rows
-         * have its id.
+         * The outbox has no unique visible row for the event: it is uncommitted, was published as a WAL message, or
+         * shares its id with another row.
          */
         NOT_FOUND
     }
 
     /**
-     * An event and what became of it.
+     * The result of dispatching one event.
      *
-     * @param id of the event
-     * @param outcome what became of it
-     * @param error why it failed, for people; empty unless it did
+     * @param id the event id
+     * @param outcome whether the event was handled, or why not
+     * @param error a readable cause, present only for {@link Outcome#FAILED}
      */
     public record Dispatched(UUID id, Outcome outcome, Optional<String> error) {}
 
     /**
-     * To one subscription of one source.
+     * Creates the fast path to one subscription.
      *
-     * @param config with one source; that of the executors, so that both take the same events in the same way
-     * @param subscription its name
-     * @param handlers of which those of the subscription are called
-     * @param clock of this machine
-     * @throws IllegalArgumentException if there is no such subscription, or no handler works for it
+     * @param config the executors' configuration, with exactly one source, so that both paths treat events alike
+     * @param subscription the subscription's name
+     * @param handlers must include a handler for the subscription
+     * @param clock the local clock
+     * @throws IllegalArgumentException if the subscription is not configured or has no handler
      */
     public FastPath(
             TailraceConfig config, String subscription, Handlers handlers, MeterRegistry registry, Clock clock) {
@@ -117,7 +118,7 @@ public final class FastPath implements AutoCloseable {
                                 .formatted(subscription, config.subscriptionNames())));
         if (!handlers.events().subscriptions().contains(subscription)) {
             throw new IllegalArgumentException(
-                    "no handler works for subscription '%s', those given work for %s: there would be nobody to dispatch to"
+                    "no handler is registered for subscription '%s', only for %s; add an EventHandler for it"
                             .formatted(subscription, handlers.events().subscriptions()));
         }
         Duration timeout = config.executor().handlerTimeout();
@@ -127,8 +128,8 @@ public final class FastPath implements AutoCloseable {
         this.outbox = new OutboxTable(config.source().tables());
         this.holds = new HoldTable(config.source().tables(), subscription);
         this.handling = new EventHandling(subscription, handlers, claim -> {
-            throw new IllegalStateException(
-                    "an event of the outbox is whole: " + claim.request().id());
+            throw new IllegalStateException("an event read from the outbox cannot have an omitted payload: "
+                    + claim.request().id());
         });
         this.single = new SingleRun(
                 new DeliveryTable(subscription, config.source().tables(), Pool.transactionLimit(executor)),
@@ -139,17 +140,18 @@ public final class FastPath implements AutoCloseable {
     }
 
     /**
-     * Dispatches events that the caller has just committed, one after the other, each in a transaction of its own. When the calling thread is
-     * interrupted meanwhile, no further event begins, and the thread is interrupted when this returns.
+     * Handles committed events in order, each in its own transaction. An interrupt stops further events from starting,
+     * and the thread's interrupt status is preserved.
      *
-     * @param connections to the database of the events, with the rights of an executor and SELECT on the outbox; what it gives must not be in
-     *     a transaction. One connection is taken at a time, and given back with its autocommit and isolation as they were
-     * @param eventIds as {@code Outbox.publish} has returned them
-     * @return what became of each, in the same order, once for each id
-     * @throws IllegalArgumentException if one of them has an ordering key; then none was handled
+     * @param connections connects to the events' database with an executor's privileges and SELECT on the outbox. Its
+     *     connections must not be in a transaction. One is borrowed at a time, and its autocommit mode and isolation
+     *     level are restored
+     * @param eventIds the ids that {@code Outbox.publish} returned
+     * @return one result per distinct id, in the given order
+     * @throws IllegalArgumentException if an event has an ordering key; no event is handled in that case
      */
     public List<Dispatched> dispatch(DataSource connections, Collection<UUID> eventIds) {
-        // An interrupt of before is not about this, and would end the first wait for a connection.
+        // An earlier interrupt is unrelated to this call and would abort the first wait for a connection.
         boolean before = Thread.interrupted();
         try {
             return all(connections, new LinkedHashSet<>(eventIds));
@@ -175,7 +177,9 @@ public final class FastPath implements AutoCloseable {
             if (Thread.currentThread().isInterrupted()) {
                 metrics.dispatched(Outcome.FAILED);
                 all.add(new Dispatched(
-                        id, Outcome.FAILED, Optional.of("the calling thread was interrupted before it")));
+                        id,
+                        Outcome.FAILED,
+                        Optional.of("the calling thread was interrupted before the handler started")));
                 continue;
             }
             Found event = seen.events().get(id);
@@ -195,8 +199,8 @@ public final class FastPath implements AutoCloseable {
     private static void refuseKey(Found event) {
         if (event.orderingKey() != null) {
             throw new IllegalArgumentException(
-                    ("event %s (%s) has an ordering key: on the fast path it would overtake the events of its key that are still on their"
-                                    + " way. Leave it to its subscription, or publish it without a key")
+                    ("event %s (%s) has an ordering key: on the fast path it would overtake earlier events of its key. Leave "
+                                    + "it to its subscription, or publish it without a key")
                             .formatted(event.id(), event.content().name()));
         }
     }
@@ -227,23 +231,23 @@ public final class FastPath implements AutoCloseable {
         }
     }
 
-    /** As the record of an event says it that comes for the first time. */
+    /** Builds the same request as a first delivery through Kafka. */
     private ClaimRequest request(Found event) {
         return new ClaimRequest(event.id(), ceSource, null, NO_PLACE, 0, OptionalLong.empty(), false, event.content());
     }
 
-    private static Dispatched ran(UUID id, SingleRun.Ran ran) {
-        return switch (ran.claim().verdict()) {
+    private static Dispatched ran(UUID id, SingleRun.Ran result) {
+        return switch (result.claim().verdict()) {
             case RUN ->
-                ran.isDone()
+                result.isDone()
                         ? done(id, Outcome.HANDLED)
                         : new Dispatched(
                                 id,
                                 Outcome.FAILED,
-                                Optional.of(ran.trail()
+                                Optional.of(result.trail()
                                         .map(trail -> trail.errorClass() + ": " + trail.message())
                                         .orElse("the connection was lost")));
-            case SETTLED -> done(id, ran.claim().theRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
+            case SETTLED -> done(id, result.claim().theRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
             case BUSY -> done(id, Outcome.RUNNING);
             case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> done(id, Outcome.WAITING);
         };
@@ -262,7 +266,7 @@ public final class FastPath implements AutoCloseable {
         metrics.dispatched(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
-                    "Event of {} failed on its fast path, the subscription has it when it comes: rowId={} name={} error={}",
+                    "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",
                     subscription.name(),
                     id,
                     event == null ? "" : OneLine.of(event.content().name()),
@@ -271,15 +275,14 @@ public final class FastPath implements AutoCloseable {
         return dispatched;
     }
 
-    /** What was seen before anything is dispatched. */
+    /** The events and paused names, read once before dispatching starts. */
     private record Look(Map<UUID, Found> events, Map<String, Held> held) {}
 
-    /** What is done over a connection. */
     private interface Work<T> {
         T over(Connection connection) throws SQLException;
     }
 
-    /** What was not committed is rolled back, whatever it was; each look of the claim needs a snapshot of its own. */
+    /** Rolls back any uncommitted work. Uses READ COMMITTED, because each statement of a claim needs a new snapshot. */
     private static <T> T within(DataSource connections, Work<T> work) throws SQLException {
         Connection connection = connections.getConnection();
         try {
@@ -305,12 +308,12 @@ public final class FastPath implements AutoCloseable {
         void run() throws SQLException;
     }
 
-    /** A connection that is lost after the commit changes nothing of what was committed; whoever has lent it will notice. */
+    /** A cleanup failure must not change a committed result. The data source detects broken connections itself. */
     private static void ifItCan(GivingBack step) {
         try {
             step.run();
         } catch (SQLException lost) {
-            LOG.debug("A connection could not be given back as it was", lost);
+            LOG.debug("Failed to reset or close a borrowed connection", lost);
         }
     }
 }

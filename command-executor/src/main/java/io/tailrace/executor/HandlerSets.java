@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sets of command handlers that the executors of a source have, and the partitions that each set reads. A member has the digest of its
- * handlers at the end of its {@code client.id}, so the description of the group tells both. A member with a configured {@code client.id}
- * is not seen. Thread-safe.
+ * Discovers executors with different command handlers, so that a command without a local handler can be forwarded. Each
+ * executor appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to
+ * partitions. Executors with a configured {@code client.id} are not discovered. Thread-safe.
  */
 final class HandlerSets implements Peers, AutoCloseable {
 
@@ -49,7 +49,7 @@ final class HandlerSets implements Peers, AutoCloseable {
 
     private static final Pattern MARKED = Pattern.compile(MARK + "([0-9a-f]{8})$");
 
-    /** For the metric. */
+    /** Keeps the metric current while no command is forwarded. */
     private static final Duration EVERY = Duration.ofMinutes(1);
 
     /** How long a description of the group, or the failure to get one, is used. */
@@ -77,7 +77,7 @@ final class HandlerSets implements Peers, AutoCloseable {
         metrics.handlerSets(() -> count);
     }
 
-    /** The configuration of a member that says which handlers it has. */
+    /** Returns the configuration with a {@code client.id} that advertises this executor's handlers. */
     TailraceConfig memberConfig() {
         Map<String, String> properties = new HashMap<>(config.kafka().properties());
         properties.putIfAbsent(
@@ -111,14 +111,14 @@ final class HandlerSets implements Peers, AutoCloseable {
                 forwardedBy));
     }
 
-    /** Empty when Kafka does not answer. */
+    /** Returns the partitions by digest, or empty if Kafka does not respond. */
     private synchronized Optional<Map<String, List<TopicPartition>>> current() {
         if (System.nanoTime() - expiresNanos >= 0) {
             try (Admin admin = Clients.admin(config.kafka())) {
                 cached = Optional.of(describe(admin));
                 count = Math.max(1, cached.get().size());
             } catch (KafkaException later) {
-                LOG.debug("Handlers of the other executors are looked at later", later);
+                LOG.debug("Failed to discover the handlers of other executors; will retry", later);
                 cached = Optional.empty();
             }
             expiresNanos = System.nanoTime() + CACHED.toNanos();

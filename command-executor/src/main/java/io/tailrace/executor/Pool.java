@@ -12,30 +12,30 @@ import io.tailrace.postgres.Sessions;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** The connections to one database: one for each worker, and a few for what is read and written beside the rows. */
+/** Configures the executor's JDBC connection pool: one connection per worker, plus a few for background tasks. */
 final class Pool {
 
-    /** A worker that gets none by then takes the database for down, and asks again. */
+    /** After this wait a worker treats the database as down. */
     private static final Duration FOR_A_CONNECTION = Duration.ofSeconds(2);
 
     private static final Duration TO_CONNECT = Duration.ofSeconds(5);
 
-    /** What a transaction may take beyond the handler: for the claim, the stamp, and for a timeout to be noticed by us first. */
+    /** Time for the claim and the stamp. It also lets the executor detect a handler timeout before the server does. */
     private static final Duration BEYOND_HANDLER = Duration.ofSeconds(5);
 
     private Pool() {}
 
-    /** How long a transaction may take, by the word of the server too. */
+    /** The maximum duration of a transaction, which the server also enforces. */
     static Duration transactionLimit(ExecutorConfig executor) {
         return executor.handlerTimeout().plus(BEYOND_HANDLER);
     }
 
-    /** Needs no database to be there. */
+    /** Succeeds even while the database is down. */
     static HikariDataSource open(TailraceConfig config, Duration transactionLimit) {
         SourceConfig source = config.source();
         HikariConfig pool = new HikariConfig();
         pool.setPoolName("tailrace-executor-" + source.name());
-        // A server that vanished says nothing: by then its side of the transaction has ended by its own limit.
+        // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
         pool.setDataSource(Sessions.of(source, Purpose.WORKER)
                 .socketTimeout(transactionLimit.plus(TO_CONNECT))
                 .dataSource());
@@ -50,8 +50,8 @@ final class Pool {
     }
 
     /**
-     * Which connections the pool throws away: those that are lost. Its own list also has 0A000, "feature not supported", which is a statement's
-     * failure; the handler that meets it would look like one whose connection was lost, and be run again for ever.
+     * Evicts only connections that are really lost. HikariCP's default also evicts on SQLSTATE 0A000 (feature not
+     * supported). A handler that fails with it would appear to have lost its connection and be retried forever.
      */
     static final class BrokenConnections implements SQLExceptionOverride {
         @java.lang.Override

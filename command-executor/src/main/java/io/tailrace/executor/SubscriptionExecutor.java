@@ -47,14 +47,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the events of one source for one subscription: workers, connections and a consumer group of its own, so that it holds up neither
- * commands nor the other subscriptions. Thread-safe; single use.
+ * Consumes and handles the events of one subscription. It has its own workers, connections and consumer group, so it
+ * cannot delay commands or other subscriptions. Thread-safe; single use.
  */
 final class SubscriptionExecutor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionExecutor.class);
 
-    /** How long a routed topic may be there before it is read. */
     private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
 
     private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
@@ -73,22 +72,18 @@ final class SubscriptionExecutor implements AutoCloseable {
     /** Guarded by this. */
     private Health own = new Health(State.STARTING, "");
 
-    /** What is read now; its own topic among it. */
+    /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
 
-    /** By routed topic; set before the topic is read. */
+    /** The hash of each routed topic's id; set before the topic is consumed. */
     private final Map<String, String> tags = new ConcurrentHashMap<>();
 
-    /** Whether all topics that existed at the start have offsets. For the thread that follows the topics. */
+    /** Whether all topics that existed at startup have offsets. Used only by the discovery thread. */
     private boolean started;
 
     private final SubscriptionPatterns patterns;
 
-    /**
-     * Opens nothing yet.
-     *
-     * @param routes by which its events go now
-     */
+    /** @param routes supplies the current routes, which a reload may change */
     SubscriptionExecutor(
             TailraceConfig config,
             Supplier<RoutesConfig> routes,
@@ -120,7 +115,7 @@ final class SubscriptionExecutor implements AutoCloseable {
                 .with(DeadLetterPolicy.of(subscription.onDeadLetter()));
     }
 
-    /** @throws StartRefused when the database cannot be worked on as it is */
+    /** @throws StartRefused if the database does not meet the executor's requirements */
     synchronized void open() {
         Duration limit = Pool.transactionLimit(config.executor());
         DeliveryTable table =
@@ -130,7 +125,7 @@ final class SubscriptionExecutor implements AutoCloseable {
                 table, new EventHandling(subscription.name(), handlers, raw::read), RowSecrets.ofEvents(config), clock);
     }
 
-    /** Begins to look for the topics of its events, and to read them. */
+    /** Starts discovering and consuming the subscription's topics in the background. */
     void join() {
         Daemons.start("tailrace-subscription-" + subscription.name(), this::followTopics);
     }
@@ -149,7 +144,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         workers.close();
     }
 
-    /** Routed topics come when their first event does. */
+    /** Polls for new topics, because a routed topic is created only with its first event. */
     private void followTopics() {
         try (Admin admin = Clients.admin(config.kafka())) {
             Duration wait = Duration.ZERO;
@@ -157,12 +152,15 @@ final class SubscriptionExecutor implements AutoCloseable {
                 wait = look(admin) ? LOOK_EVERY : BEFORE_NEXT_TRY;
             }
         } catch (StartRefused refused) {
-            LOG.error("Subscription {} stops until a restart: {}", subscription.name(), refused.getMessage());
+            LOG.error(
+                    "Subscription {} is stopped until the executor restarts: {}",
+                    subscription.name(),
+                    refused.getMessage());
             become(State.FAILED, String.valueOf(refused.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException bug) {
-            LOG.error("Bug in subscription {}, restart the executor", subscription.name(), bug);
+            LOG.error("Unexpected error in subscription {}; restart the executor", subscription.name(), bug);
             become(State.FAILED, bug.toString());
         }
     }
@@ -176,7 +174,7 @@ final class SubscriptionExecutor implements AutoCloseable {
             }
             return started;
         } catch (KafkaException later) {
-            LOG.debug("Topics of {} are looked at later", subscription.name(), later);
+            LOG.debug("Failed to refresh the topics of {}; will retry", subscription.name(), later);
             if (!started) {
 
                 become(State.WAITING, KafkaErrors.describe(later, config.kafka()));
@@ -214,7 +212,8 @@ final class SubscriptionExecutor implements AutoCloseable {
                     .toList();
             begin(offsets, routed, copies);
         } catch (UnknownMemberIdException othersRun) {
-            // Only a member may commit now: join with the topics that have offsets, and begin the others next time.
+            // Only a member may commit now. Join with the topics that have offsets, and initialize the others next
+            // time.
             if (before.contains(redelivery)) {
                 read(before);
             }
@@ -242,11 +241,11 @@ final class SubscriptionExecutor implements AutoCloseable {
                         : reader::commitFirst);
     }
 
-    /** @param copies new topics whose events are in others too, which are read already */
+    /** @param copies new topics that duplicate the events of topics already being consumed */
     private void begin(RoutedOffsets offsets, List<String> routed, List<String> copies) {
         if (!started) {
             if (subscription.from() == From.LATEST) {
-                // Topics that no pattern of the previous start leads to are begun at their end.
+                // Topics that match no pattern of the previous start are consumed from their end.
                 SubscribedTopics known =
                         topicsOf(offsets.beginning().hasBegun(redelivery) ? patterns.ofPreviousStart() : List.of());
                 offsets.ensure(
@@ -256,17 +255,17 @@ final class SubscriptionExecutor implements AutoCloseable {
         }
         offsets.ensure(copies, rememberedInTheInbox(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
-        // Last: until this topic is begun, the subscription counts as new.
+        // Must come last: the subscription counts as new until this topic has offsets.
         offsets.beginning().ensure(List.of(redelivery));
     }
 
-    /** The first record whose event the inbox still knows if it was handled: an older one would be handled again. */
+    /** Returns the oldest offset that the inbox still deduplicates. Older events would be handled twice. */
     static OffsetSpec rememberedInTheInbox(RetentionConfig kept, Clock clock) {
         if (kept.inbox().isZero()) {
             return OffsetSpec.earliest();
         }
 
-        // A part less: it takes time to read what is begun.
+        // Leave a 10% margin, because reading the backlog takes time.
         return OffsetSpec.forTimestamp(
                 clock.millis() - kept.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }

@@ -21,16 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the event patterns of a subscription with those of its previous start and of the other members of its group. A member's
- * {@code client.id} ends with a digest of its patterns, which the operations topic resolves. For one thread.
+ * Detects changes to a subscription's event patterns, so that a restart or rolling deployment skips no events. It
+ * compares the patterns with those of the previous start and of the other group members. A member's {@code client.id}
+ * ends with a digest of its patterns, which the operations topic resolves. Not thread-safe.
  */
 final class SubscriptionPatterns {
 
-    /** What a member does while others have different patterns. */
+    /** This member's behavior while other members have different patterns. */
     enum Role {
         /** Reads the routed topics. */
         READ,
-        /** Leaves them to a member with wider patterns, whose events it would skip. */
+        /** Leaves the routed topics to a member with wider patterns, whose events this member would skip. */
         YIELD,
         /** Reads, but a member with narrower patterns may still skip its events. */
         AWAIT_HANDOVER
@@ -82,7 +83,7 @@ final class SubscriptionPatterns {
         operations.write(prefix, Map.of(LAST_START, own, digest, own));
     }
 
-    /** As of the last comparison. For any thread. */
+    /** Returns the role from the last comparison. Safe to call from any thread. */
     Role role() {
         return current;
     }

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The subscriptions that this process has handlers for, each at work by itself. Thread-safe. */
+/** Starts and stops one {@link SubscriptionExecutor} for each subscription with a handler in this process. Thread-safe. */
 final class Subscriptions implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
@@ -30,12 +30,7 @@ final class Subscriptions implements AutoCloseable {
         this.executors = List.copyOf(executors);
     }
 
-    /**
-     * Those of one source; nothing is opened yet.
-     *
-     * @param routes by which their events go now
-     * @throws StartRefused when a handler works for a subscription that there is not: it would never be called
-     */
+    /** @throws StartRefused if a handler names an unconfigured subscription and so would never be called */
     static Subscriptions of(
             TailraceConfig config,
             Supplier<RoutesConfig> routes,
@@ -49,24 +44,24 @@ final class Subscriptions implements AutoCloseable {
                 executors.add(new SubscriptionExecutor(config, routes, subscription, handlers, registry, clock));
             } else {
                 LOG.warn(
-                        "No handler works for subscription {}: its events wait for a process that has one",
+                        "No handler is registered for subscription {}: its events wait for a process that has one",
                         subscription.name());
             }
         }
         return new Subscriptions(executors);
     }
 
-    /** @throws StartRefused when the database cannot be worked on as it is */
+    /** @throws StartRefused if the database does not meet the executor's requirements */
     void open() {
         executors.forEach(SubscriptionExecutor::open);
     }
 
-    /** Kafka is there, and the topics of Tailrace's own are. */
+    /** Call this once Kafka is reachable and the internal topics exist. */
     void join() {
         executors.forEach(SubscriptionExecutor::join);
     }
 
-    /** That of the first that is not ready. */
+    /** Returns the health of the first subscription that is not ready, or ready. */
     Health health() {
         return executors.stream()
                 .map(SubscriptionExecutor::health)
@@ -75,7 +70,7 @@ final class Subscriptions implements AutoCloseable {
                 .orElseGet(() -> new Health(State.READY, ""));
     }
 
-    /** Begins to close all of them, and returns at once. Each waits for Kafka by itself: together they have no more time than one. */
+    /** Closes all subscriptions in parallel, so that their Kafka timeouts do not add up. Returns immediately. */
     synchronized void beginClose() {
         if (closing.isEmpty()) {
             for (SubscriptionExecutor executor : executors) {
@@ -102,7 +97,7 @@ final class Subscriptions implements AutoCloseable {
                 .filter(name -> !configured.contains(name))
                 .sorted()
                 .map(name ->
-                        "a handler works for subscription %s, which the configuration does not have: add subscriptions.%s.events"
+                        "a handler is registered for subscription %s, which is not configured: add subscriptions.%s.events"
                                 .formatted(name, name))
                 .toList();
         if (!unknown.isEmpty()) {

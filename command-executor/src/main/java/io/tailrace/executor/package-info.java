@@ -1,9 +1,11 @@
 /**
- * The last step of a command, and of an event for each subscription: claimed, run and stamped in one transaction of its own database. A row
- * that is due comes in through {@code intake}, is claimed by {@code claim}, passes the gate of {@code hold}, is run by {@code run} with a
- * handler of {@code handler} or {@code webhook}, and what became of it goes back through {@code settle}; {@code scrub} takes secrets out of
- * rows that are done. This package puts them together, once for the commands and once for each subscription, and has the fast path of
- * events past all of that.
+ * Runs the handlers of commands and subscribed events. Each row is claimed, handled and stamped in one transaction of
+ * its source database.
+ *
+ * <p>{@code intake} reads due rows from Kafka, {@code claim} locks them, and {@code hold} checks for paused names.
+ * {@code run} calls a {@code handler} or {@code webhook}, and {@code settle} reports the outcome to the router. {@code
+ * scrub} erases secrets from finished rows. This package assembles these steps for commands and for each subscription.
+ * {@link FastPath} handles events without waiting for Kafka.
  */
 @NullMarked
 package io.tailrace.executor;

@@ -223,7 +223,8 @@ class EventPipelineTest {
             UUID forbidden = billing.comes("shop.forbidden", byAdmin);
             billing.await(forbidden, "DEAD turn=1 attempts=1 hold= reason=rejected");
             assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + forbidden + "'"))
-                    .contains("it needs one of the roles auditor, owner, and whoever published it has none of them");
+                    .contains(
+                            "the handler needs one of the roles auditor, owner, but the user who published the row has none of them");
             assertThat(billing.seen).isEmpty();
 
             UUID refused = billing.comes("shop.refused", byAdmin);

@@ -393,7 +393,7 @@ class FastPathTest {
                     .hasMessageContaining("biling")
                     .hasMessageContaining(BILLING);
             assertThatThrownBy(() -> new FastPath(config, "other", handlers, two.own, Clock.systemUTC()))
-                    .hasMessageContaining("no handler works for subscription 'other'");
+                    .hasMessageContaining("no handler is registered for subscription 'other'");
         }
     }
 }

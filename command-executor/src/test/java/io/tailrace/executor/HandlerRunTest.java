@@ -95,7 +95,7 @@ class HandlerRunTest {
             assertThat(kept).allSatisfy(connection -> {
                 assertThat(connection).isNotNull();
                 org.assertj.core.api.Assertions.assertThatThrownBy(connection::createStatement)
-                        .hasMessageContaining("is over");
+                        .hasMessageContaining("after its handler has returned");
             });
         }
     }

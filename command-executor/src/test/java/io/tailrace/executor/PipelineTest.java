@@ -91,7 +91,7 @@ class PipelineTest {
                     .containsEntry("tailrace-reason", "rejected")
                     .containsEntry(
                             "tailrace-error-message",
-                            "it needs one of the roles auditor, owner, and whoever scheduled it has none of them");
+                            "the handler needs one of the roles auditor, owner, but the user who scheduled the row has none of them");
             assertThat(seen).isEmpty();
             UUID refused = shop.due("refused", null);
             assertThat(shop.answersTo(refused, 1).get(0))

@@ -13,43 +13,43 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * What an error uses of a row's attempts that its handler met, or its completion. What the error means is for {@link SqlStates} to say:
+ * Classifies an error of a handler or its commit by whether it counts toward the retry limit. It builds on {@link
+ * SqlStates}:
  *
  * <table>
- * <caption>kind to use</caption>
- * <tr><th>kind</th><th>use</th></tr>
- * <tr><td>passing, and the session is gone: 08xxx, 57Pxx, 53300</td><td>{@link #LOST}</td></tr>
- * <tr><td>passing otherwise: disk, memory or lock table exhausted</td><td>{@link #OUTAGE}</td></tr>
- * <tr><td>25006, read-only: the claim has written, so the handler has made its transaction so</td><td>{@link #ATTEMPT}</td></tr>
- * <tr><td>conflict</td><td>{@link #CONFLICT}</td></tr>
- * <tr><td>time-out</td><td>{@link #TIMEOUT}</td></tr>
- * <tr><td>42501, a missing grant</td><td>none, see {@link #missingGrant}</td></tr>
- * <tr><td>otherwise for an operator, the row's own, and no state at all</td><td>{@link #ATTEMPT}</td></tr>
+ * <caption>Classification</caption>
+ * <tr><th>Error</th><th>Result</th></tr>
+ * <tr><td>Transient, session ended: 08xxx, 57Pxx, 53300</td><td>{@link #LOST}</td></tr>
+ * <tr><td>Other transient: out of disk, memory or locks</td><td>{@link #OUTAGE}</td></tr>
+ * <tr><td>25006, read-only: set by the handler, since the claim could write</td><td>{@link #ATTEMPT}</td></tr>
+ * <tr><td>Serialization failure or deadlock</td><td>{@link #CONFLICT}</td></tr>
+ * <tr><td>Timeout</td><td>{@link #TIMEOUT}</td></tr>
+ * <tr><td>42501, missing privilege</td><td>No attempt; see {@link #missingGrant}</td></tr>
+ * <tr><td>Any other SQLSTATE, or none</td><td>{@link #ATTEMPT}</td></tr>
  * </table>
  *
- * <p>A 57014 that our own stop caused is none of these: whoever cancelled knows it.
+ * <p>The caller must itself recognize a cancellation (57014) that the executor's shutdown caused.
  */
 public enum AttemptUse {
     /** Uses an attempt. */
     ATTEMPT,
     /** Uses an attempt: the run took too long. */
     TIMEOUT,
-    /** Uses none, up to {@link #MOST_CONFLICTS} times in a row; the run is repeated at once. */
+    /** Retried immediately without using an attempt, up to {@link #MOST_CONFLICTS} consecutive times. */
     CONFLICT,
     /**
-     * Uses none if the outage shows outside of the row too, and that up to {@link #MOST_CONFLICTS} times in a row; else an attempt. A handler that
-     * needs more locks or disk space than there are is the only one to meet that, or brings it about each time.
+     * Uses no attempt if another connection confirms the outage, up to {@link #MOST_CONFLICTS} consecutive times. The
+     * limit catches a handler that itself exhausts locks or disk space on every run.
      */
     OUTAGE,
-    /** Uses none: the database is to be asked again what became of the row. */
+    /** The connection was lost. Uses no attempt; the next claim finds the row's state. */
     LOST;
 
-    /** Conflicts, or outages, in a row that use no attempt. */
+    /** The number of consecutive conflicts or outages that use no attempt. */
     public static final int MOST_CONFLICTS = 3;
 
     private static final String READ_ONLY = "25006";
 
-    /** The use of one SQLSTATE. */
     public static AttemptUse of(@Nullable String sqlState) {
         if (sqlState == null) {
             return ATTEMPT;
@@ -67,8 +67,8 @@ public enum AttemptUse {
     }
 
     /**
-     * The use of whatever a handler threw: the first error of a database among its causes that says something, else an attempt.
-     * Whether {@link #LOST} is about our own connection is the caller's to find out: a handler may speak to other databases.
+     * Classifies an exception by its first SQL cause that is not an ordinary failure. For {@link #LOST}, the caller
+     * must check which connection was lost, because a handler may use other databases.
      */
     public static AttemptUse of(Throwable thrown) {
         return first(thrown, error -> of(error.getSQLState()) != ATTEMPT)
@@ -77,20 +77,23 @@ public enum AttemptUse {
     }
 
     /**
-     * Whether the next attempt needs another connection: 0A000 is also what a session says whose cached plan a migration has outdated, and says
-     * every time.
+     * Returns whether the next attempt needs a new connection. A session keeps failing with 0A000 after a migration
+     * invalidates its cached plan.
      */
     public static boolean spoilsConnection(Throwable thrown) {
         return first(thrown, error -> "0A000".equals(error.getSQLState())).isPresent();
     }
 
-    /** The cause which says that a role lacks a privilege. A row that a policy or a trigger refuses has the same SQLSTATE, and is not meant. */
+    /**
+     * Finds a cause that reports a missing privilege. Rejections by a row policy or trigger have the same SQLSTATE and
+     * are excluded.
+     */
     public static Optional<SQLException> missingGrant(Throwable thrown) {
         return first(thrown, error -> "42501".equals(error.getSQLState()))
                 .filter(error -> first(error, AttemptUse::refusesRow).isEmpty());
     }
 
-    /** The server's routine is the same in every language: the check of row-level security, or RAISE in PL/pgSQL. */
+    /** Detects row-level security and PL/pgSQL RAISE by the server routine's name, which is not localized. */
     private static boolean refusesRow(SQLException error) {
         ServerErrorMessage said = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
         String routine = said == null ? null : said.getRoutine();
@@ -98,7 +101,7 @@ public enum AttemptUse {
     }
 
     private static Optional<SQLException> first(Throwable thrown, Predicate<SQLException> wanted) {
-        // A cause that is its own cause must not hold us for ever.
+        // Guard against cyclic cause chains.
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Throwable at = thrown; at != null && seen.add(at); at = at.getCause()) {
             if (at instanceof SQLException sql && wanted.test(sql)) {

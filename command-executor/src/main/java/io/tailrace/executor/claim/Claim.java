@@ -6,15 +6,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the database said to a claim. While the transaction is open the locks that the claim took are held, whatever the verdict.
+ * The result of trying to lock a row for a handler run. Any locks taken are held until the transaction ends, whatever
+ * the verdict.
  *
- * @param request what was asked
- * @param verdict what to do
- * @param row the locked row; absent with {@link Verdict#BUSY}, {@link Verdict#UNSEEN} and {@link Verdict#GONE}
- * @param waitMillis until the row is due, by the clock of the database
- * @param met the waiting row of the key that stands before this one
- * @param detail of {@link Verdict#GONE}: what became of the row's transaction
- * @param xid of the transaction that holds the claim; 0 without a row
+ * @param row the locked row; null for {@link Verdict#BUSY}, {@link Verdict#UNSEEN} and {@link Verdict#GONE}
+ * @param waitMillis the time until the row is due, by the database clock
+ * @param met the earlier waiting row of the same key, if any
+ * @param detail for {@link Verdict#GONE}, the status of the transaction that wrote the row
+ * @param xid the id of the transaction that holds the claim; 0 without a row
  */
 public record Claim(
         ClaimRequest request,
@@ -25,31 +24,31 @@ public record Claim(
         String detail,
         long xid) {
 
-    /** What to do with a record. */
+    /** Whether the row may run, or why not. The SQL claim functions return these names. */
     public enum Verdict {
-        /** Another transaction has the key or the row: step back, use nothing. */
+        /** Another transaction has locked the key or the row. Back off without using an attempt. */
         BUSY,
-        /** The row's transaction is in progress for others: wait. */
+        /** The transaction that wrote the row is not visible yet. Retry later. */
         UNSEEN,
-        /** There is no row, and there will be none. */
+        /** The row does not exist and will not appear. */
         GONE,
         /** Completed or cancelled. */
         SETTLED,
-        /** Another worker settled this turn: repeat its outcome from the row, run nothing. */
+        /** Another worker already processed this revision. Resend the stored outcome without running the handler. */
         REPEAT,
-        /** Dead at this very turn. */
+        /** The row is a dead letter at the requested revision. */
         DEAD,
         /** Not due yet. */
         EARLY,
-        /** An external handler had it whose lease has ended: nobody knows whether its effect has happened. An attempt is used. */
+        /** An external handler's lease expired, and its effect is unknown. Uses an attempt. */
         EXPIRED,
-        /** A row of the key that stands before it waits. */
+        /** An earlier waiting row of the key blocks this row. */
         BEHIND,
-        /** It is the caller's until the transaction ends. */
+        /** The row may run. The caller owns it until the transaction ends. */
         RUN
     }
 
-    /** The same with this payload and these headers in its row: they were found elsewhere. */
+    /** Returns a copy with the payload and headers that were loaded from the raw topic. */
     public Claim with(@Nullable Bytes payload, @Nullable String headersJson) {
         CommandRow found = theRow();
         CommandRow whole = new CommandRow(
@@ -73,7 +72,7 @@ public record Claim(
         return theRow().name();
     }
 
-    /** The row of a verdict that has one. */
+    /** Returns the row, and throws if the verdict has none. */
     public CommandRow theRow() {
         return Objects.requireNonNull(row, () -> verdict + " has no row");
     }

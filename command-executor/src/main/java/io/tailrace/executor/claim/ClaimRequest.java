@@ -7,16 +7,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a record says of its row, as far as a claim needs it.
+ * Identifies the row and revision to claim, as read from a Kafka record.
  *
- * @param id of the row
- * @param source the {@code ce_source} whose row it is; part of the key's lock
- * @param orderingKey empty key and no key are two things
- * @param place the row's place unless it was given one before
- * @param turn the turn that the record speaks of
- * @param xid 32 bits, of the transaction that wrote the row
- * @param bury whether the router gave the row up: it is to be dead, due or not
- * @param event what the record holds of an event; absent for a command, all of which stands in its row
+ * @param source the row's {@code ce_source}, which is part of the key's lock id
+ * @param orderingKey null for no key, which differs from an empty key
+ * @param place used unless the row already has a place
+ * @param xid the 32-bit id of the transaction that wrote the row
+ * @param bury whether the router rejected the row; it then becomes a dead letter even if it is not due
+ * @param event null for a command, whose content is read from its table
  */
 public record ClaimRequest(
         UUID id,
@@ -28,7 +26,7 @@ public record ClaimRequest(
         boolean bury,
         @Nullable EventContent event) {
 
-    /** For a command. */
+    /** Creates the request for a command. */
     public ClaimRequest(
             UUID id,
             String source,
@@ -40,13 +38,11 @@ public record ClaimRequest(
         this(id, source, orderingKey, place, turn, xid, bury, null);
     }
 
-    /** The same at another turn of its row. */
     public ClaimRequest at(int anotherTurn) {
         return new ClaimRequest(id, source, orderingKey, place, anotherTurn, xid, bury, event);
     }
 
-    /** The event of a request for one. */
     public EventContent theEvent() {
-        return Objects.requireNonNull(event, () -> "row " + id + " is no event");
+        return Objects.requireNonNull(event, () -> "row " + id + " is not an event");
     }
 }

@@ -7,16 +7,12 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command as it stands in its table, read under its lock: what a handler is given comes from here and never from a record.
+ * The content and retry state of a command or event that a worker has locked. A command's content comes from its table,
+ * never from Kafka. An event's content comes from its {@link EventContent}.
  *
- * @param name command name
- * @param orderingKey may be absent
- * @param payload bytes as the row holds them; absent when null, or not read because the verdict does not need it
- * @param contentType of the payload
- * @param headersJson the row's own headers, a JSON object of strings
- * @param origin on whose behalf
- * @param progress how far it came
- * @param lagMillis from due until claimed
+ * @param payload null if there is none, or if the verdict did not require reading it
+ * @param headersJson the application's headers, as a JSON object of strings
+ * @param lagMillis the time from due to claimed
  */
 public record CommandRow(
         String name,
@@ -29,18 +25,15 @@ public record CommandRow(
         long lagMillis) {
 
     /**
-     * What the executor wrote on the row.
+     * The retry state stored on the row. Times are epoch milliseconds.
      *
      * @param status {@code PENDING}, {@code COMPLETED}, {@code DEAD} or {@code CANCELLED}
-     * @param turn rises at every stamp
-     * @param attempts used
-     * @param maxAttempts of this row, empty for the policy's
-     * @param place given once, at the first stamp
-     * @param notBeforeMillis since 1970
-     * @param firstFailedMillis since 1970
-     * @param failedMillis since 1970
-     * @param reason of the last death
-     * @param error of the last failure
+     * @param turn incremented by every stamp
+     * @param attempts the attempts used so far
+     * @param maxAttempts the row's own limit; empty if the retry policy applies
+     * @param place assigned once, by the first stamp
+     * @param reason the most recent dead-letter reason
+     * @param error the most recent error
      */
     public record Progress(
             String status,
@@ -54,7 +47,6 @@ public record CommandRow(
             @Nullable String reason,
             @Nullable String error) {}
 
-    /** Stamped dead. */
     public boolean isDead() {
         return progress.status().equals("DEAD");
     }

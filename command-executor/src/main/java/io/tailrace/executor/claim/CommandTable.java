@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Claims and stamps rows of {@code internal_command}. Immutable. */
+/** Locks commands in the {@code internal_command} table and writes their outcomes. Immutable. */
 public final class CommandTable extends RowTable {
 
     private final String claimSql;

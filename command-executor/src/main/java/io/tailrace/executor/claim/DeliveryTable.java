@@ -15,7 +15,13 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Claims and stamps the inbox rows of one subscription. An event gets its row with its first stamp. Immutable. */
+/**
+ * Locks the inbox rows of one subscription and writes their outcomes. An event gets its row with its first stamp.
+ * Immutable.
+ *
+ * <p>A claim takes the same advisory lock as {@code Inbox.once}. A replay revives a dead row in the claim's
+ * transaction, at the dead letter's revision, so two replays run it only once.
+ */
 public final class DeliveryTable extends RowTable {
 
     private final String claimSql;
@@ -70,7 +76,7 @@ public final class DeliveryTable extends RowTable {
         return rowParameters(claim.request(), claim.xid());
     }
 
-    /** An application that finds an event handled acts on that at once. */
+    /** Inbox rows must be durable, because callers of {@code Inbox.once} act on them immediately. */
     @Override
     public boolean commitsLazily() {
         return false;

@@ -6,18 +6,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a record holds of its event. Events have no row that could be read instead: what was committed stands in the record, and in the
- * raw topic.
+ * The payload and metadata of an event, as passed to a claim. The inbox does not store them, so they come from Kafka
+ * or, on the fast path, from the outbox.
  *
- * @param name of the event
- * @param version of the event
- * @param payload absent when the event has none, or when the record does not carry it
- * @param omitted whether the record does not carry it
- * @param contentType of the payload
- * @param headersJson the event's own headers, a JSON object of strings; absent when it has none
- * @param origin on whose behalf
- * @param raw where it stands
- * @param replay whether an operator has replayed its dead letter
+ * @param payload null if the event has none or the record omits it
+ * @param omitted whether the payload must be loaded from the raw topic
+ * @param headersJson the application's headers as a JSON object of strings; null if there are none
+ * @param replay whether an operator replayed the event's dead letter
  */
 public record EventContent(
         String name,
@@ -31,24 +26,21 @@ public record EventContent(
         boolean replay) {
 
     /**
-     * Where an event stands in the raw topic, and since when.
+     * An event's location in the raw topic and its commit time.
      *
-     * @param spot absent when it is handled before it was read from there
-     * @param committedMillis commit time, since 1970
+     * @param spot null if the event was read from the outbox; {@link #partition} and {@link #offset} then throw
+     * @param committedMillis epoch milliseconds
      */
     public record Raw(@Nullable Spot spot, long committedMillis) {
 
-        /** Of an event that was read. */
         public Raw(int partition, long offset, long committedMillis) {
             this(new Spot(partition, offset), committedMillis);
         }
 
-        /** Of an event that was read: the partition of the raw topic. */
         public int partition() {
             return theSpot().partition();
         }
 
-        /** Of an event that was read: its offset in the raw topic. */
         public long offset() {
             return theSpot().offset();
         }
@@ -58,12 +50,7 @@ public record EventContent(
         }
     }
 
-    /**
-     * A place in the raw topic.
-     *
-     * @param partition of the topic
-     * @param offset in it
-     */
+    /** A partition and offset in the raw topic. */
     public record Spot(int partition, long offset) {}
 
     public EventContent {

@@ -9,14 +9,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** An event's own headers, as the outbox has them. */
+/** Converts the application headers of a Kafka record to the JSON form that the outbox stores. */
 public final class EventHeaders {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private EventHeaders() {}
 
-    /** A JSON object from text to text; null when there are none. */
+    /** Returns a JSON object of strings, or null if there are no application headers. */
     public static @Nullable String json(Headers headers) {
         Map<String, String> own = new LinkedHashMap<>();
         for (Headers.Entry entry : headers.entries()) {
@@ -31,7 +31,7 @@ public final class EventHeaders {
         try {
             return JSON.writeValueAsString(own);
         } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("a map of texts is always JSON", impossible);
+            throw new IllegalStateException("failed to serialize headers as JSON", impossible);
         }
     }
 }

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Leases command rows to external handlers, which run outside a transaction. A token on the row replaces the lock. Immutable. */
+/**
+ * Leases command rows to external handlers, which run outside a transaction. A token on the row replaces the lock.
+ * Leasing does not raise the revision, or the partition's next owner would skip the record. Immutable.
+ */
 public final class ExternalTable {
 
     private final CommandTable commands;
@@ -22,7 +25,7 @@ public final class ExternalTable {
         String sql = commands.select("begin_external", 6);
         if (!Sql.isTrue(
                 connection, sql, row.id(), row.turn(), claim.xid(), row.place().packed(), token, lease.toMillis())) {
-            throw new SQLException("the claim is no longer this transaction's");
+            throw new SQLException("this transaction no longer holds the claim");
         }
     }
 

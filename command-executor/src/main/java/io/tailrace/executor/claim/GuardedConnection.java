@@ -17,11 +17,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection as a handler gets it: the transaction is not the handler's to end. Refused are the methods that would end it or change
- * what it is, and SQL with a statement that would, or that would leave something in the session; savepoints are allowed. A function or a
- * block of code cannot end the transaction either: PostgreSQL refuses that. What gets around this (a driver's own class might) is noticed
- * at the end, because the claim is gone with its transaction; what the handler had written is then committed, and is written once more by
- * the next attempt. Not thread-safe, as the connection is not; {@link #end} is for the thread that ran the handler.
+ * Wraps a handler's JDBC connection so that the handler cannot end the transaction or change the session. Both JDBC
+ * methods and SQL statements are checked; savepoints are allowed. PostgreSQL itself prevents functions and DO blocks
+ * from ending the transaction.
+ *
+ * <p>A handler can bypass the checks through the driver's classes. Completion then finds the claim lost, but writes
+ * already committed are repeated by the next attempt. Not thread-safe; call {@link #end} on the handler's thread.
  */
 public final class GuardedConnection {
 
@@ -48,12 +49,11 @@ public final class GuardedConnection {
         this.handed = proxy(Connection.class, new Guard(real, null));
     }
 
-    /** What the handler gets. */
     public Connection handed() {
         return handed;
     }
 
-    /** The run is over: whoever kept the connection, or a statement of it, cannot reach into the next row's transaction. */
+    /** Invalidates the proxy and its statements, so that a retained reference cannot affect the next row's transaction. */
     public void end() {
         over = true;
     }
@@ -63,7 +63,7 @@ public final class GuardedConnection {
                 Proxy.newProxyInstance(GuardedConnection.class.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    /** Around the connection and around whatever leads back to it. */
+    /** Intercepts calls to the connection and to its statements and metadata. */
     private final class Guard implements InvocationHandler {
 
         private final Object real;
@@ -81,7 +81,7 @@ public final class GuardedConnection {
                 return ofObject(proxy, name, arguments);
             }
             if (over) {
-                throw new SQLException("the run that this connection was given to is over", "08003");
+                throw new SQLException("this connection cannot be used after its handler has returned", "08003");
             }
             if (real instanceof Connection) {
                 refuseEnding(name, arguments);
@@ -137,8 +137,7 @@ public final class GuardedConnection {
             switch (verb) {
                 case "" -> {}
                 case "SET" -> throw outlasting(verb, "use SET LOCAL");
-                case "SET_CONFIG" ->
-                    throw outlasting("set_config(…)", "write true as its third argument, and no parameter");
+                case "SET_CONFIG" -> throw outlasting("set_config(…)", "pass the literal true as its third argument");
                 case "LISTEN" -> throw outlasting(verb, "listen on a connection of your own");
                 default ->
                     throw verb.contains("ADVISORY")
@@ -150,9 +149,8 @@ public final class GuardedConnection {
         }
 
         private static SQLException outlasting(String what, String instead) {
-            return new SQLFeatureNotSupportedException(what
-                    + " is refused: it would outlast this command, on a connection that serves others after it; "
-                    + instead);
+            return new SQLFeatureNotSupportedException(
+                    what + " is refused: it would affect later commands on this pooled connection; " + instead);
         }
 
         private @Nullable Object ofObject(Object proxy, String method, Object @Nullable [] arguments) {
@@ -165,8 +163,8 @@ public final class GuardedConnection {
 
         private static SQLException refused(String what) {
             return new SQLFeatureNotSupportedException(what
-                    + " is refused: the transaction belongs to Tailrace, which commits it with the completion of the command when the"
-                    + " handler returns success, and rolls it back otherwise; use a savepoint to take back a part");
+                    + " is refused: the transaction belongs to Tailrace, which commits it when the handler succeeds and rolls "
+                    + "it back otherwise; use a savepoint for a partial rollback");
         }
     }
 }

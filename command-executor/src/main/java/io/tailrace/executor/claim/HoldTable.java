@@ -15,7 +15,10 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and changes the paused names of one channel. Every method runs in the transaction of its connection. Immutable. */
+/**
+ * Reads and updates the {@code pause} table, which lists the command and event names that must not run. An instance
+ * serves one channel. Every method runs in the transaction of its connection. Immutable.
+ */
 public final class HoldTable {
 
     private final String channel;
@@ -34,7 +37,7 @@ public final class HoldTable {
     /**
      * The pause of one name.
      *
-     * @param probe the row that tests whether a broken name works again
+     * @param probe the row that tests whether the circuit breaker can close
      * @param probeDue whether it is time for the next probe
      */
     public record Held(HoldKind kind, @Nullable UUID probe, boolean probeDue) {}
@@ -62,10 +65,10 @@ public final class HoldTable {
     }
 
     /**
-     * Pauses a name. Returns false, and changes nothing, if it is paused already.
+     * Pauses a name. Returns false, and changes nothing, if it is already paused.
      *
      * @param note the reason, for operators
-     * @param probeAfter set for a broken name
+     * @param probeAfter null unless a circuit breaker pauses the name
      */
     public boolean hold(Connection connection, String name, HoldKind kind, String note, @Nullable Duration probeAfter)
             throws SQLException {
@@ -79,14 +82,17 @@ public final class HoldTable {
         return Sql.isTrue(connection, select + "release_name(?,?,?)", channel, name, kind.text());
     }
 
-    /** Wakes rows of resumed names, and returns their number. */
+    /**
+     * Dispatches rows of resumed names, and returns their number. Events paused less than 2 s ago are left for a later
+     * call, because their reply may be in flight.
+     */
     public int wake(Connection connection, int limit) throws SQLException {
         return Sql.one(connection, select + "wake_held(?,?)", row -> row.getInt(1), channel, limit);
     }
 
     /**
-     * Wakes one row of a broken name if a probe is due: the next head of a key after the last probe, else the oldest. No other probe follows
-     * during the lease.
+     * Dispatches one row as a circuit breaker's probe, if a probe is due. Probes rotate through the heads of the keys,
+     * so one bad row cannot keep the breaker open. No other probe follows during the lease.
      */
     public Optional<UUID> probe(Connection connection, String name, Duration lease) throws SQLException {
         String sql = select + "probe_held(?,?,?) AS id WHERE id IS NOT NULL";

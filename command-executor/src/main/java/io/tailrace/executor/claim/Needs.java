@@ -12,8 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What an executor needs of the database of its rows: the functions of its schema version, the right to use them, sight of every row, and time; and a server that
- * writes, and has disk space and locks left. Immutable.
+ * Checks that a database has the functions, privileges and settings that the executor requires. The server must also be
+ * writable and have free disk space and locks. Immutable.
+ *
+ * @param ifOld appended to the message about a missing function
+ * @param ifHidden the consequence of row-level security hiding rows
  */
 record Needs(List<String> rights, List<String> functions, String ifOld, String ifHidden) {
 
@@ -24,7 +27,7 @@ record Needs(List<String> rights, List<String> functions, String ifOld, String i
                     "renew_external(uuid,integer,uuid,bigint)",
                     "wake_held(integer)"),
             "",
-            "they would be taken for lost");
+            "commands would be treated as deleted");
 
     static final Needs DELIVERIES = new Needs(
             List.of("SELECT", "INSERT", "UPDATE"),
@@ -44,8 +47,8 @@ record Needs(List<String> rights, List<String> functions, String ifOld, String i
             "put_off_probe(text,text,bigint)");
 
     /**
-     * What would keep a claim from working, or worse, from seeing its row. A transaction_timeout is the one limit that a transaction
-     * which has begun cannot raise.
+     * Finds conditions that break a claim or hide its row. {@code transaction_timeout} is checked because it is the
+     * only limit that a running transaction cannot raise.
      */
     private static final String QUESTION = """
             SELECT coalesce((SELECT setting::bigint FROM pg_settings WHERE name = 'transaction_timeout'), 0),
@@ -60,12 +63,12 @@ record Needs(List<String> rights, List<String> functions, String ifOld, String i
 
     private static final String IS_READ_ONLY = "SELECT current_setting('transaction_read_only')::boolean";
 
-    /** So that what follows is written to a file. */
+    /** Forces the next query to spill to disk. */
     private static final String LITTLE_MEMORY = "SET LOCAL work_mem = '64kB'";
 
     /**
-     * Meets what every statement would meet: a full disk, or a lock table in which a transaction does not get the locks that it is promised. The
-     * locks are numbers of two parts, of which no key and no row has any, and are shared.
+     * Fails if the disk is full or the lock table cannot supply {@code max_locks_per_transaction} locks. The locks are
+     * shared and use the two-integer key space, so they cannot conflict with claims.
      */
     private static final String DISK_AND_LOCKS = """
             SELECT (SELECT count(*) FROM generate_series(1, 10000)),
@@ -95,12 +98,13 @@ record Needs(List<String> rights, List<String> functions, String ifOld, String i
     private static void requireWorking(Connection connection) throws SQLException {
         try {
             if (Sql.isTrue(connection, IS_READ_ONLY)) {
-                throw new SQLException("it is read-only: a standby, or default_transaction_read_only is on", READ_ONLY);
+                throw new SQLException(
+                        "the server is read-only: it is a standby, or default_transaction_read_only is on", READ_ONLY);
             }
             Sql.run(connection, LITTLE_MEMORY);
             Sql.run(connection, DISK_AND_LOCKS);
         } catch (SQLException error) {
-            // A limit of the role says nothing about the server.
+            // Exceeding a limit of the role does not indicate a server outage.
             if (SqlStates.kindOf(error.getSQLState()).orElse(FailureKind.PASSING) == FailureKind.PASSING) {
                 throw error;
             }
@@ -116,16 +120,16 @@ record Needs(List<String> rights, List<String> functions, String ifOld, String i
         String who = TableNames.quoted(row.getString(5));
         if (transactionTimeout > 0 && transactionTimeout < limitMillis) {
             problems.add(
-                    ("the server ends every transaction after %d ms (transaction_timeout), a handler and its stamp may take %d ms:"
-                                    + " ALTER ROLE %s SET transaction_timeout = 0, or lower executor.handler-timeout")
+                    ("the server ends every transaction after %d ms (transaction_timeout), but a handler's transaction may "
+                                    + "take %d ms: ALTER ROLE %s SET transaction_timeout = 0, or lower executor.handler-timeout")
                             .formatted(transactionTimeout, limitMillis, who));
         }
         if (missing != null) {
             problems.add("the database has no function " + missing + ": run tailrace db migrate" + ifOld);
         } else if (!mayWork) {
             problems.add(
-                    ("role %1$s may not work on %2$s, or not call all functions that are needed: GRANT %4$s ON %2$s TO %1$s;"
-                                    + " GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %3$s TO %1$s")
+                    ("role %1$s lacks privileges on %2$s or on required functions: GRANT %4$s ON %2$s TO %1$s; GRANT EXECUTE "
+                                    + "ON ALL FUNCTIONS IN SCHEMA %3$s TO %1$s")
                             .formatted(who, table, schema, String.join(", ", rights)));
         }
         if (hidden) {

@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events as they stand in the outbox, for whoever handles them before they have come through Kafka. Only reads; immutable. Index: that on the
- * id.
+ * Reads events from the outbox table by id, so that they can be handled without Kafka. Relies on the id index.
+ * Immutable.
  */
 public final class OutboxTable {
 
@@ -37,33 +37,30 @@ public final class OutboxTable {
     private final String find;
     private final String list;
 
-    /** On one table. */
     public OutboxTable(TableNames names) {
         this.find = FIND.formatted(names.qualified(names.outbox()), CONTENT);
         this.list = FIND.formatted(names.qualified(names.outbox()), NO_CONTENT);
     }
 
     /**
-     * An event.
+     * An event read from the outbox.
      *
-     * @param id of the row
-     * @param orderingKey may be absent
-     * @param name empty when what stands there is no name, or contradicts the version that is stated
-     * @param content of the event; when it was inserted stands for when it was committed
+     * @param name empty if the stored name is invalid or contradicts the version column
+     * @param content uses the insert time as the commit time
      */
     public record Found(UUID id, @Nullable String orderingKey, Optional<RowName> name, EventContent content) {}
 
-    /** Those of these events that this connection sees, without payloads and headers: all of them together may be more than memory holds. */
+    /** Reads the visible events without payloads and headers, which together might not fit in memory. */
     public Map<UUID, Found> list(Connection connection, Collection<UUID> ids) throws SQLException {
         return read(connection, list, ids);
     }
 
-    /** One event with all that it has, if this connection sees it. */
+    /** Reads one event with its payload and headers; empty if it is not visible. */
     public Optional<Found> find(Connection connection, UUID id) throws SQLException {
         return Optional.ofNullable(read(connection, find, List.of(id)).get(id));
     }
 
-    /** One whose id two rows have is left out: they are two events. */
+    /** Omits an id that several rows share, because it does not identify one event. */
     private static Map<UUID, Found> read(Connection connection, String select, Collection<UUID> ids)
             throws SQLException {
         return Sql.list(connection, select, OutboxTable::event, connection.createArrayOf("uuid", ids.toArray()))

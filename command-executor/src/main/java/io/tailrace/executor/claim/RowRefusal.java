@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
-/** Why the database refuses a row, without its words: a trigger may quote the row in them, with its secrets. */
+/** Describes a SQL error without its message, in which a trigger may have quoted a row's secrets. */
 public final class RowRefusal {
 
     private RowRefusal() {}
 
-    /** For the log: the SQLSTATE, and the constraint if there is one. */
+    /** Returns the SQLSTATE and the violated constraint, if any, as log fields. */
     public static String of(SQLException error) {
         String constraint = constraintOf(error);
         return "sqlState=" + error.getSQLState() + (constraint == null ? "" : " constraint=" + constraint);

@@ -17,11 +17,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Claims and stamps the rows of one channel: commands, or the inbox rows of a subscription. Every method runs in the transaction of its
+ * Locks (claims) command or inbox rows and writes (stamps) their outcomes. Every method runs in the transaction of its
  * connection, and only {@link #completeAndCommit} ends it. The SQL functions document their locks. Immutable.
  *
- * <p>Statements that need no answer between them are sent in one round trip. Each keeps its own snapshot, and the server stops at the first
- * error.
+ * <p>Statements that do not need each other's results are sent in one round trip. Each keeps its own snapshot, and the
+ * server stops at the first error.
  */
 public abstract sealed class RowTable permits CommandTable, DeliveryTable {
 
@@ -92,10 +92,10 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
         this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
     }
 
-    /** Why the executor cannot work on this database, each reason with its fix; empty when it can. */
+    /** Returns the unmet database requirements, each with its fix. */
     public abstract List<String> problems(Connection connection) throws SQLException;
 
-    /** Locks the row and its key, or says why not. Also sets the savepoint for {@link #takeBack}. */
+    /** Tries to lock the row and its key. Also sets the savepoint for {@link #takeBack}. */
     public abstract Claim claim(Connection connection, ClaimRequest request) throws SQLException;
 
     /** Stamps the row as completed. If this returns false the claim is lost, and the caller must roll back. */
@@ -110,7 +110,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
      */
     public boolean completeAndCommit(Connection connection, Claim claim, boolean async) throws SQLException {
         if (async && !commitsLazily()) {
-            throw new IllegalArgumentException("an application that finds a delivery done acts on it at once");
+            throw new IllegalArgumentException("inbox rows must be committed synchronously");
         }
         String sql = async ? "SET LOCAL synchronous_commit TO off; " + completeAndCommit : completeAndCommit;
         return runUnlessClaimLost(connection, sql, completionParameters(claim));

@@ -13,14 +13,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes secret values out of rows that are done. The publication carries INSERT only, so nobody hears of it. A payload that the values
- * cannot be cut out of goes whole. Doing it twice changes nothing. Index: that on the id; lock: the row.
+ * Erases secret values from the payload and headers of finished rows. If the values cannot be removed individually, the
+ * whole payload is erased. Scrubbing is idempotent, uses the id index and locks only the row. The update is not
+ * captured, because the publication carries only inserts.
  */
 public final class ScrubTable {
 
     private static final String DEFAULT_CONTENT_TYPE = "application/json";
 
-    /** Two rows of one id are two events, and the other may still be needed: none of them is touched. */
+    /** Skips an id that several rows share, because one of those events may still be needed. */
     private static final String READ = """
             SELECT t.payload::text, t.payload_binary, t.content_type, t.headers::text, %4$s FROM %1$s t
             WHERE t.id = ? AND %2$s AND (SELECT count(*) FROM %1$s o WHERE o.id = t.id) = 1
@@ -36,10 +37,10 @@ public final class ScrubTable {
     private static final String WRITE =
             "UPDATE %1$s SET payload = ?::json, payload_binary = ?, headers = ?::json WHERE id = ?";
 
-    /** What a trigger or a constraint has deferred is said now, and so about this row. */
+    /** Runs deferred triggers and constraints now, so that an error is attributed to this row. */
     private static final String SPEAK_NOW = "SET CONSTRAINTS ALL IMMEDIATE";
 
-    /** Whoever holds a row, or its table, does not hold up the others for longer. */
+    /** Limits how long a locked row or table delays the other rows. */
     private static final String LIMIT = "SET LOCAL lock_timeout = '100ms'";
 
     private static final String UNSEEN =
@@ -57,12 +58,12 @@ public final class ScrubTable {
         unseen = UNSEEN.formatted(table, names.qualified("transaction_state"), isDone);
     }
 
-    /** Rows that were delivered: which ones, the caller knows. */
+    /** Scrubs the outbox. The caller must know that the events were delivered. */
     public static ScrubTable ofEvents(TableNames names) {
         return new ScrubTable(names.qualified(names.outbox()), names, "true", "event_name");
     }
 
-    /** Rows that are completed or cancelled. */
+    /** Scrubs completed and cancelled commands. */
     public static ScrubTable ofCommands(TableNames names) {
         return new ScrubTable(
                 names.qualified(names.internalCommand()),
@@ -71,28 +72,29 @@ public final class ScrubTable {
                 "command_name");
     }
 
-    /** In this transaction a row that somebody else has locked is waited for only briefly. */
+    /** Applies until the current transaction ends. */
     public static void waitBriefly(Connection connection) throws SQLException {
         Sql.run(connection, LIMIT);
     }
 
     /**
-     * A row as others speak of it. An event that is a message may have the id of somebody else's row.
+     * Identifies a row to scrub. The id alone is not enough, because a WAL message may reuse the id of an unrelated
+     * row.
      *
-     * @param key its ordering key, or its id if it has none
+     * @param key the ordering key, or the id if the row has none
      */
     public record Mentioned(UUID id, String name, String key) {}
 
     /**
-     * Scrubs a row if it is the one that is meant, in the transaction of the connection.
+     * Scrubs the row if its id, name and key match, in the current transaction.
      *
-     * @return whether there was anything to scrub
+     * @return whether the row changed
      */
     public boolean scrub(Connection connection, Mentioned row, SecretPaths paths) throws SQLException {
         return scrub(connection, row.id(), row.name(), row.key(), paths);
     }
 
-    /** Scrubs a row that the caller has, in the transaction of the connection; says whether there was anything to scrub. */
+    /** Scrubs a row that the caller has locked, in the current transaction. Returns whether the row changed. */
     public boolean scrub(Connection connection, UUID id, SecretPaths paths) throws SQLException {
         return scrub(connection, id, null, null, paths);
     }
@@ -109,7 +111,7 @@ public final class ScrubTable {
         return scrubbed.isPresent();
     }
 
-    /** Whether the row is not here, or not done, because that transaction is still in progress for others: ask again later. */
+    /** Returns whether the row appears missing or unfinished while transaction {@code xid} is not visible yet. */
     public boolean isUnseen(Connection connection, UUID id, long xid) throws SQLException {
         return Sql.isTrue(connection, unseen, id, xid);
     }
@@ -135,7 +137,7 @@ public final class ScrubTable {
         return array == null ? null : Bytes.of(array);
     }
 
-    /** What of a row may hold secrets. */
+    /** The columns that may contain secrets. */
     private record Columns(
             @Nullable String json,
             @Nullable Bytes binary,

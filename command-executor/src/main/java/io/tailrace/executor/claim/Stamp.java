@@ -5,16 +5,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a stamp wrote on a row, as the row has it now.
+ * A row's retry state after an outcome was written to it. Instants are epoch milliseconds.
  *
- * @param id of the row
- * @param turn the new one
- * @param attempts used
- * @param place of the row
- * @param waitMillis until it is due again
- * @param notBeforeMillis since 1970, absent when it waits for another row or is dead
- * @param firstFailedMillis since 1970
- * @param failedMillis since 1970
+ * @param turn the new revision
+ * @param attempts the attempts used so far
+ * @param waitMillis the time until the row is due again
+ * @param notBeforeMillis null if the row is blocked or dead
  */
 public record Stamp(
         UUID id,

@@ -5,15 +5,16 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Finds the statement in a text of SQL that would end the transaction, begin another, or change the session beyond it. Drivers send a text of
- * several statements one by one, so each is looked at: what stands first in it, and no more. Quotes, dollar quotes and comments are passed over
- * by the rules of PostgreSQL (Lexical Structure), with {@code standard_conforming_strings} on; what is not closed reaches to the end. Total: any text
- * has an answer. Reads each character once; a text of one statement is not read beyond its first words. One in which the name of a function
- * occurs that changes the session is read once more, for its calls. Used once, by one thread.
+ * Scans a handler's SQL for statements and calls that control the transaction or change session state.
+ *
+ * <p>Only the leading keywords of each statement are checked. Quotes, dollar quotes and comments are skipped by
+ * PostgreSQL's lexical rules, with {@code standard_conforming_strings} on. An unterminated one extends to the end of
+ * the text, so no input causes an error. A second pass looks for calls only if the text mentions a forbidden function.
+ * Instances are single use and not thread-safe.
  */
 final class TransactionVerbs {
 
-    /** Lets go at the end of the session only. */
+    /** Functions whose locks outlive the transaction. */
     private static final Set<String> LOCKS = Set.of(
             "PG_ADVISORY_LOCK", "PG_ADVISORY_LOCK_SHARED", "PG_TRY_ADVISORY_LOCK", "PG_TRY_ADVISORY_LOCK_SHARED");
 
@@ -25,14 +26,14 @@ final class TransactionVerbs {
     private final String sql;
     private int at;
 
-    /** A function's body is open, and the next END closes it and no transaction. */
+    /** Inside BEGIN ATOMIC, where the next END closes the function body and not the transaction. */
     private boolean inBody;
 
     private TransactionVerbs(String sql) {
         this.sql = sql;
     }
 
-    /** The first statement's verb, or else the first call's function, that is not a handler's to use, in capitals; empty when there is none. */
+    /** Returns the first forbidden statement keyword, or else function name, in upper case; empty if there is none. */
     static String firstIn(String sql) {
         String verb = firstVerb(sql);
         return verb.isEmpty() && MAY_CALL.matcher(sql).find() ? new TransactionVerbs(sql).call() : verb;
@@ -76,7 +77,7 @@ final class TransactionVerbs {
         return closes;
     }
 
-    /** Goes behind the next semicolon that ends a statement; false when none does. */
+    /** Advances past the next statement terminator. Returns false if there is none. */
     private boolean nextStatement() {
         if (sql.indexOf(';', at) < 0) {
             return false;
@@ -96,7 +97,7 @@ final class TransactionVerbs {
         return false;
     }
 
-    /** Goes behind what stands here and is no word: all of it when it is quoted or a comment, or else one character. */
+    /** Skips a quoted token, a comment, or else one character. */
     private void pass(char c) {
         if (c == '\'' || c == '"') {
             quoted(c, false);
@@ -113,7 +114,7 @@ final class TransactionVerbs {
         }
     }
 
-    /** The next word; of an escape string its E, and it is passed over as a whole. */
+    /** Reads the next word. For an escape string, skips the literal and returns "E". */
     private String outerWord() {
         String word = word();
         if (word.equals("E") && isHere('\'')) {
@@ -146,7 +147,10 @@ final class TransactionVerbs {
         return isHere('(');
     }
 
-    /** Whether the third argument of the call is plainly true; stays where it is, because there may be calls in the first two. */
+    /**
+     * Returns whether the call's third argument is the literal true. Keeps the position, because the first two may
+     * contain calls.
+     */
     private boolean isLocal() {
         int before = at;
         at++;
@@ -179,7 +183,7 @@ final class TransactionVerbs {
         return skipped;
     }
 
-    /** Goes behind the comma that ends this argument; false when it is the last one. */
+    /** Advances past the comma after this argument. Returns false for the last argument. */
     private boolean nextArgument() {
         int depth = 0;
         while (at < sql.length()) {
@@ -200,7 +204,7 @@ final class TransactionVerbs {
         return false;
     }
 
-    /** The next word in capitals, behind blanks and comments; empty when something else stands there. */
+    /** Skips whitespace and comments, then reads a word in upper case; empty if the next token is not a word. */
     private String word() {
         blanks();
         int start = at;
@@ -220,7 +224,7 @@ final class TransactionVerbs {
         }
     }
 
-    /** Passes over a comment; false when none stands here. */
+    /** Returns false if no comment starts at the current position. */
     private boolean comment() {
         if (sql.startsWith("--", at)) {
             while (at < sql.length() && sql.charAt(at) != '\n' && sql.charAt(at) != '\r') {
@@ -246,7 +250,7 @@ final class TransactionVerbs {
         return true;
     }
 
-    /** A doubled quote ends one and begins the next: to us that is the same. */
+    /** Skips a quoted string or identifier, including doubled quotes. */
     private void quoted(char quote, boolean backslashEscapes) {
         for (at++; at < sql.length(); at++) {
             char c = sql.charAt(at);
@@ -270,7 +274,7 @@ final class TransactionVerbs {
             }
         }
         if (tag >= sql.length() || sql.charAt(tag) != '$') {
-            at++; // A parameter's.
+            at++; // A positional parameter such as $1.
             return;
         }
         String delimiter = sql.substring(at, tag + 1);

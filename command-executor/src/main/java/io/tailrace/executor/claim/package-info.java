@@ -1,6 +1,7 @@
 /**
- * The only SQL of the executor. The row decides whether a command runs: a claim takes the lock of its key and of itself, reads
- * where it stands, and every stamp is guarded by what the claim read. Beside it the table of which failures use an attempt.
+ * The executor's database access. The stored row, not the Kafka record, decides whether a handler runs. A claim locks
+ * the key and the row and reads the row's state. A stamp then writes the outcome, fenced by that state. {@link
+ * AttemptUse} decides which errors use an attempt.
  */
 @NullMarked
 package io.tailrace.executor.claim;

@@ -5,19 +5,26 @@ import io.tailrace.client.Outbox;
 import java.sql.Connection;
 
 /**
- * One run of one command: everything here comes from its locked row. Valid until the handler returns, on the handler's thread.
+ * Gives a handler the command's data and its database transaction. The data comes from the locked row. Valid only on
+ * the handler's thread, until the handler returns.
  */
 public interface CommandContext extends ExternalContext {
 
     /**
-     * The transaction that holds the command. Commit, rollback, close and the like are refused; savepoints of the handler's own are allowed.
-     * So is {@code SET} without {@code LOCAL}: it would last for the commands after this one.
+     * Returns the connection of the command's transaction. Commit, rollback, close and similar calls throw; savepoints
+     * are allowed. {@code SET} without {@code LOCAL} also throws, because it would affect later commands.
      */
     Connection connection();
 
-    /** Publishes events; give it {@link #connection()}. Rows inherit {@link #origin()}; their causation id is {@link #id()}. */
+    /**
+     * Returns an outbox to use with {@link #connection()}. Its events inherit {@link #origin()} and have {@link #id()}
+     * as their causation id.
+     */
     Outbox outbox();
 
-    /** Schedules commands; give it {@link #connection()}. Rows inherit {@link #origin()}; their causation id is {@link #id()}. */
+    /**
+     * Returns a scheduler to use with {@link #connection()}. Its commands inherit {@link #origin()} and have {@link
+     * #id()} as their causation id.
+     */
     Commands commands();
 }

@@ -4,44 +4,50 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Runs commands. What it writes over {@link CommandContext#connection()} commits together with the completion of the command, or not
- * at all: exactly once. Effects elsewhere (an HTTP call, an e-mail) happen at least once; give them the row id as idempotency key.
+ * Application code that executes commands. Writes through {@link CommandContext#connection()} commit atomically with
+ * the command's completion, so they happen exactly once. Other effects, such as HTTP calls, happen at least once; use
+ * the row id as their idempotency key.
  *
- * <p>One instance serves all workers at the same time. Found by {@link java.util.ServiceLoader}, or passed to {@link Handlers}. A
- * {@link PayloadHandler} is given its payload as a type of its own.
+ * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
+ * Implement {@link PayloadHandler} to receive a typed payload.
  *
- * <p>Around every run, from the outside in: the gate (is the name paused, broken or switched off), {@link #roles()}, logging, the check
- * of the payload, the timeout, the transaction, the application's {@link CommandInterceptor}s, the handler. What ends a run before the
- * transaction has written nothing.
+ * <p>Before each run the executor checks that the name is not paused or switched off, then {@link #roles()}, then the
+ * payload. No handler writes occur if a check fails. The {@link CommandInterceptor}s and the handler then run within
+ * the timeout and the transaction.
  */
 public interface CommandHandler {
 
-    /** The command names it answers to, as they stand in the row, or without their versions if it has {@link #versions()}; at least one. Asked once. */
+    /**
+     * Returns the handled command names, at least one. They match exactly, unless {@link #versions()} is present; then
+     * they must have no version suffix. Read at registration.
+     */
     Set<String> names();
 
     /**
-     * The versions of its names that it answers to: {@code ship} with versions 1 to 3 is {@code ship}, {@code ship.v1}, {@code ship.v2}
-     * and {@code ship.v3}. Empty: its names are meant as they stand. Asked once.
+     * Returns the handled versions. For example, {@code ship} with versions 1 to 3 matches {@code ship}, {@code
+     * ship.v1}, {@code ship.v2} and {@code ship.v3}. If empty, names match exactly. The value must not change.
      */
     default Optional<Versions> versions() {
         return Optional.empty();
     }
 
-    /** Of these roles whoever scheduled the command must have one; another's is dead, with reason {@code rejected}. Empty: anybody may. */
+    /**
+     * Returns the roles of which the scheduling user needs at least one. Other commands become dead letters with reason
+     * {@code rejected}. An empty set allows all users.
+     */
     default Set<String> roles() {
         return Set.of();
     }
 
     /**
-     * Runs one command. A run that outlasts the handler timeout is interrupted and its statement cancelled; it counts as failed.
+     * Executes one command. On timeout the thread is interrupted, its statement is cancelled, and the run fails.
      *
-     * @return what became of it; everything but {@link Result.Success} takes back what was written over the connection
-     * @throws Exception counts as a failure that may be tried again; {@link PayloadUnreadable} and {@link CommandRejected} as one that may
-     *     not
+     * @return the outcome; any result except {@link Result.Success} rolls back the handler's writes
+     * @throws Exception a retryable failure, except for {@link PayloadUnreadable} and {@link CommandRejected}
      */
     Result handle(CommandContext command) throws Exception;
 
-    /** A handler of one name, as short as it gets. */
+    /** Creates a handler for one command name from a function. */
     static <P> CommandHandler of(String name, Class<P> payloadType, PayloadHandler.Body<P> body) {
         return new PayloadHandler<P>() {
             @Override

@@ -1,32 +1,33 @@
 package io.tailrace.executor.handler;
 
 /**
- * Stands around every handler that has a transaction, innermost: within its timeout and its transaction, behind gate, roles, logging and the check of the payload.
- * What it writes over {@link CommandContext#connection()} commits or is taken back with what the handler writes.
+ * Wraps each call of a transactional command handler. It runs after the pause, role and payload checks, within the
+ * timeout and the transaction. Its writes through {@link CommandContext#connection()} commit or roll back with the
+ * handler's.
  *
- * <p>One instance serves all workers at the same time. Found by {@link java.util.ServiceLoader}, or passed to {@link Handlers}.
+ * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
  */
 @FunctionalInterface
 public interface CommandInterceptor {
 
     /**
-     * Goes on with {@code next}, or not.
+     * Intercepts one run. Call {@code next} to continue, or return without it to skip the handler.
      *
-     * @return what became of the command: that of {@code next}, or another; if this throws or returns anything but a success, what was
-     *     written is taken back
+     * @return the result of {@code next} or a replacement; an exception or any result except success rolls back all
+     *     writes
      */
     Result around(CommandContext command, Next next) throws Exception;
 
-    /** Smaller numbers stand further out; equal ones in the order in which they were added. */
+    /** Returns the position in the chain. Lower values run first; ties keep their registration order. */
     default int order() {
         return 0;
     }
 
-    /** What stands within. */
+    /** The rest of the chain: later interceptors and the handler. */
     @FunctionalInterface
     interface Next {
 
-        /** Runs it; to be called once. */
+        /** Runs the rest of the chain. Call this at most once. */
         Result proceed() throws Exception;
     }
 }

@@ -1,18 +1,21 @@
 package io.tailrace.executor.handler;
 
-/** Trying again would not help: the command is dead at once, with reason {@code rejected}. For code that cannot return {@link Result#rejected}. */
+/**
+ * Thrown by a handler to make its command a dead letter without retries, with reason {@code rejected}. Use it where
+ * returning {@link Result#rejected} is impractical.
+ */
 public final class CommandRejected extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** @param reason for people; must not hold what may not be written down */
+    /** @param reason a message for operators; it is stored and must not contain secrets */
     public CommandRejected(String reason) {
         super(reason);
     }
 
     /**
-     * @param reason for people; must not hold what may not be written down
-     * @param cause what led to it
+     * @param reason a message for operators; it is stored and must not contain secrets
+     * @param cause the underlying error
      */
     public CommandRejected(String reason, Throwable cause) {
         super(reason, cause);

@@ -10,68 +10,80 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** One run of one event of a subscription. Valid until the handler returns, on the handler's thread. */
+/**
+ * Gives a handler the event's data and its database transaction. Valid only on the handler's thread, until the handler
+ * returns.
+ */
 public interface EventContext {
 
-    /** {@code ce_id}: the idempotency key for effects outside the database, the same through retry and replay. */
+    /**
+     * Returns the event id ({@code ce_id}). It is stable across retries and replays, so use it as the idempotency key
+     * for external effects.
+     */
     UUID id();
 
-    /** For which subscription it is handled. */
+    /** Returns the name of the subscription that handles the event. */
     String subscription();
 
-    /** The source that it comes from, as the configuration names it: the name of its database unless it has another. */
+    /** Returns the configured name of the event's source, by default the database name. */
     String source();
 
-    /** The event name as it was published. */
+    /** Returns the event name as published. */
     String name();
 
     /**
-     * The version of the payload: that of the event (the stated one, else N of a {@code .vN} at the end of its name, else 1), or the one that
-     * {@link Upcaster}s brought it to.
+     * Returns the payload version after any {@link Upcaster}s. The original version is the explicit one, else N of a
+     * {@code .vN} name suffix, else 1.
      */
     int version();
 
-    /** Events of one key run one after the other, in the order in which they were committed. */
+    /** Returns the ordering key. Events with the same key run one at a time, in commit order. */
     Optional<String> orderingKey();
 
-    /** When the event's transaction was committed. */
+    /** Returns the commit time of the publishing transaction. */
     Instant committedAt();
 
-    /** The payload's bytes as they were committed; empty when there are none. */
+    /** Returns the payload as published, or empty if there is none. */
     Optional<Bytes> payload();
 
-    /** Media type of the payload. */
+    /** Returns the payload's media type. */
     String contentType();
 
     /**
-     * The payload, read from JSON by way of the {@link Upcaster}s of its name; fields that the type does not have are ignored.
+     * Applies the {@link Upcaster}s and deserializes the JSON payload. Unknown fields are ignored by default.
      *
-     * @throws PayloadUnreadable if there is none, it is no JSON, or the type does not take it: the event is a dead letter at once when a
-     *     handler lets it through
+     * @throws PayloadUnreadable if the payload is missing, is not JSON or does not fit the type; unless the handler
+     *     catches it, the event becomes a dead letter without retries
      */
     <T> T payloadAs(Class<T> type) throws PayloadUnreadable;
 
-    /** The event's own headers. */
+    /** Returns the headers that the publisher set. */
     Map<String, String> headers();
 
-    /** On whose behalf it was published. */
+    /** Returns the tenant, user and trace context of the publisher. */
     Origin origin();
 
-    /** 1 for the first run, one more after each run that used an attempt; a replay begins anew. */
+    /** Returns 1 plus the number of attempts used so far. A replay resets the count. */
     int attempt();
 
-    /** Whether an operator has replayed its dead letter. */
+    /** Returns whether an operator replayed the event's dead letter. */
     boolean isReplay();
 
     /**
-     * The transaction in which it is noted that the event is handled. Commit, rollback, close and the like are refused; savepoints of the
-     * handler's own are allowed. Settings changed with {@code SET} must be changed with {@code SET LOCAL}.
+     * Returns the connection of the transaction that marks the event as handled. Commit, rollback, close and similar
+     * calls throw; savepoints are allowed. Use {@code SET LOCAL} instead of {@code SET}.
      */
     Connection connection();
 
-    /** Publishes events; give it {@link #connection()}. Rows inherit {@link #origin()}; their causation id is {@link #id()}. */
+    /**
+     * Returns an outbox to use with {@link #connection()}. Its events inherit {@link #origin()} and have {@link #id()}
+     * as their causation id.
+     */
     Outbox outbox();
 
-    /** Schedules commands; give it {@link #connection()}. Rows inherit {@link #origin()}; their causation id is {@link #id()}. */
+    /**
+     * Returns a scheduler to use with {@link #connection()}. Its commands inherit {@link #origin()} and have {@link
+     * #id()} as their causation id.
+     */
     Commands commands();
 }

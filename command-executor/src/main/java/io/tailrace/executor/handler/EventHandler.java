@@ -4,53 +4,55 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Handles events for a subscription. What it writes over {@link EventContext#connection()} commits together with the note that the event is
- * handled, or not at all: exactly once, however often and in how many topics the event comes. Effects elsewhere (an HTTP call, an e-mail)
- * happen at least once; give them the event id as idempotency key.
+ * Application code that handles the events of a subscription. Writes through {@link EventContext#connection()} commit
+ * atomically with the event's inbox row. They happen exactly once, even if the event arrives repeatedly or on several
+ * topics. Other effects, such as HTTP calls, happen at least once; use the event id as their idempotency key.
  *
- * <p>One instance serves all workers at the same time. Found by {@link java.util.ServiceLoader}, or passed to {@link Handlers}. An
- * {@link EventPayloadHandler} is given its payload as a type of its own.
+ * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
+ * Implement {@link EventPayloadHandler} to receive a typed payload.
  *
- * <p>Around every run stands what stands around that of a {@link CommandHandler}, in the same order: the gate (is the event's name or the
- * subscription paused, is the name broken or switched off), {@link #roles()}, logging, the check of the payload, the timeout, the transaction, the
- * application's {@link EventInterceptor}s, the handler. What ends a run before the transaction has written nothing.
+ * <p>Before each run the executor checks that name and subscription are not paused or switched off, then {@link
+ * #roles()}, then the payload. No handler writes occur if a check fails. The {@link EventInterceptor}s and the handler
+ * then run within the timeout and the transaction.
  */
 public interface EventHandler {
 
-    /** The subscription it works for, as the configuration names it. Asked once. */
+    /** Returns the configured name of the subscription. Read at registration. */
     String subscription();
 
     /**
-     * Which events of the subscription it handles, in patterns like those of the subscription; of several handlers the one with the most
-     * specific pattern is called. Asked once.
+     * Returns the patterns of the handled events, in the subscription's syntax. If several handlers match, the most
+     * specific pattern wins. Read at registration.
      */
     default Set<String> events() {
         return Set.of("*");
     }
 
     /**
-     * The versions of its events that it handles; an event of another version is for the next less specific pattern. Empty: all that its patterns
-     * take. Asked once.
+     * Returns the handled versions, or empty for all. Other versions fall through to the next less specific pattern.
+     * The value must not change.
      */
     default Optional<Versions> versions() {
         return Optional.empty();
     }
 
-    /** Of these roles whoever published the event must have one; another's is dead, with reason {@code rejected}. Empty: anybody may. */
+    /**
+     * Returns the roles of which the publishing user needs at least one. Other events become dead letters with reason
+     * {@code rejected}. An empty set allows all users.
+     */
     default Set<String> roles() {
         return Set.of();
     }
 
     /**
-     * Handles one event. A run that outlasts the handler timeout is interrupted and its statement cancelled; it counts as failed.
+     * Handles one event. On timeout the thread is interrupted, its statement is cancelled, and the run fails.
      *
-     * @return what became of it; everything but {@link Result.Success} takes back what was written over the connection
-     * @throws Exception counts as a failure that may be tried again; {@link PayloadUnreadable} and {@link CommandRejected} as one that may
-     *     not
+     * @return the outcome; any result except {@link Result.Success} rolls back the handler's writes
+     * @throws Exception a retryable failure, except for {@link PayloadUnreadable} and {@link CommandRejected}
      */
     Result handle(EventContext event) throws Exception;
 
-    /** A handler of the events of one pattern, as short as it gets. */
+    /** Creates a handler for one event pattern from a function. */
     static <P> EventHandler of(
             String subscription, String pattern, Class<P> payloadType, EventPayloadHandler.Body<P> body) {
         return new EventPayloadHandler<P>() {

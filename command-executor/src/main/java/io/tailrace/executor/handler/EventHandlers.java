@@ -13,16 +13,16 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Which handler answers to which event of which subscription, and what stands around all of them. Immutable. */
+/** The registry of event handlers by subscription and pattern, with their interceptors and upcasters. Immutable. */
 public final class EventHandlers {
 
-    /** By subscription, by pattern. */
+    /** Keyed by subscription, then by pattern. */
     private final Map<String, Map<String, List<Ranged>>> bySubscription;
 
     private final Upcasters upcasters;
     private final List<EventInterceptor> interceptors;
 
-    /** A handler, and the versions that it answers to if it says of which. */
+    /** A handler and its version range; empty means all versions. */
     private record Ranged(Optional<Versions> versions, EventHandler handler) {
 
         boolean takes(int version) {
@@ -50,12 +50,12 @@ public final class EventHandlers {
                 .toList();
     }
 
-    /** Subscriptions that are worked for. */
+    /** Returns the subscriptions that have at least one handler. */
     public Set<String> subscriptions() {
         return bySubscription.keySet();
     }
 
-    /** The handler of an event. */
+    /** Finds the handler with the most specific pattern that matches the name and version. */
     public Optional<EventHandler> find(String subscription, String eventName, int version) {
         Map<String, List<Ranged>> byPattern = bySubscription.getOrDefault(subscription, Map.of());
         return RowName.event(eventName)
@@ -67,7 +67,7 @@ public final class EventHandlers {
                         .findFirst());
     }
 
-    /** Whether an event of this name has a handler, in one of its versions at least. */
+    /** Returns whether at least one version of the event has a handler. */
     public boolean handles(String subscription, String eventName) {
         return RowName.event(eventName)
                 .name()
@@ -84,12 +84,12 @@ public final class EventHandlers {
                         .anyMatch(pattern -> takesSome(pattern, name));
     }
 
-    /** What leads from one version of an event to the next. */
+    /** Returns the upcasters for events. */
     public Upcasters upcasters() {
         return upcasters;
     }
 
-    /** What stands around every handler of events, from the outside in. */
+    /** Returns the event interceptors, outermost first. */
     public List<EventInterceptor> interceptors() {
         return interceptors;
     }
@@ -101,7 +101,6 @@ public final class EventHandlers {
                 .orElseGet(() -> RoutePattern.taking(name, 1).contains(pattern));
     }
 
-    /** Collects handlers. */
     static final class Builder {
 
         private final Map<String, Map<String, List<Ranged>>> bySubscription = new TreeMap<>();
@@ -113,7 +112,7 @@ public final class EventHandlers {
             String subscription = handler.subscription();
             if (!Topics.isSubscriptionName(subscription)) {
                 throw new IllegalArgumentException(
-                        "%s works for '%s', which is no name of a subscription".formatted(who, subscription));
+                        "%s declares '%s', which is not a valid subscription name".formatted(who, subscription));
             }
             Set<String> patterns = Set.copyOf(handler.events());
             if (patterns.isEmpty()) {
@@ -128,7 +127,7 @@ public final class EventHandlers {
                 for (Ranged other : same) {
                     if (other.overlaps(ranged)) {
                         throw new IllegalArgumentException(
-                                "both %s and %s handle '%s' for subscription %s; take the pattern from one of them"
+                                "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
                                         .formatted(other.handler().getClass().getName(), who, pattern, subscription));
                     }
                 }
@@ -142,8 +141,8 @@ public final class EventHandlers {
 
         void add(Upcaster upcaster) {
             RowName name = RowName.event(upcaster.name()).match(valid -> valid, problem -> {
-                throw new IllegalArgumentException(
-                        "%s answers to '%s': %s".formatted(upcaster.getClass().getName(), upcaster.name(), problem));
+                throw new IllegalArgumentException("%s declares the invalid name '%s': %s"
+                        .formatted(upcaster.getClass().getName(), upcaster.name(), problem));
             });
             upcasters.add(name, upcaster);
         }
@@ -171,7 +170,7 @@ public final class EventHandlers {
             OptionalInt version = route.onlyName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
             if (version.isPresent() && ranged.versions().isPresent()) {
                 throw new IllegalArgumentException(
-                        "%s says of which versions it is and handles '%s'; take the version from the pattern"
+                        "%s declares versions() and the versioned pattern '%s'; remove the version from the pattern"
                                 .formatted(who, pattern));
             }
         }

@@ -1,24 +1,24 @@
 package io.tailrace.executor.handler;
 
 /**
- * Stands around every handler of events, of whichever subscription, where a {@link CommandInterceptor} stands around those of commands:
- * innermost, within the timeout and the transaction. What it writes over {@link EventContext#connection()} commits or is taken back with what
- * the handler writes.
+ * Wraps each call of an event handler, in all subscriptions. Like a {@link CommandInterceptor}, it runs within the
+ * timeout and the transaction. Its writes through {@link EventContext#connection()} commit or roll back with the
+ * handler's.
  *
- * <p>One instance serves all workers at the same time. Found by {@link java.util.ServiceLoader}, or passed to {@link Handlers}.
+ * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
  */
 @FunctionalInterface
 public interface EventInterceptor {
 
     /**
-     * Goes on with {@code next}, or not.
+     * Intercepts one run. Call {@code next} to continue, or return without it to skip the handler.
      *
-     * @return what became of the event: that of {@code next}, or another; if this throws or returns anything but a success, what was
-     *     written is taken back
+     * @return the result of {@code next} or a replacement; an exception or any result except success rolls back all
+     *     writes
      */
     Result around(EventContext event, CommandInterceptor.Next next) throws Exception;
 
-    /** Smaller numbers stand further out; equal ones in the order in which they were added. */
+    /** Returns the position in the chain. Lower values run first; ties keep their registration order. */
     default int order() {
         return 0;
     }

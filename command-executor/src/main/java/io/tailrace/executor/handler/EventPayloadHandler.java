@@ -3,25 +3,25 @@ package io.tailrace.executor.handler;
 import java.util.Optional;
 
 /**
- * A handler of events whose payload is read for it, before its transaction, as it is for a {@link PayloadHandler}.
+ * An event handler that receives its payload deserialized and validated, like a {@link PayloadHandler}.
  *
- * @param <P> a record, as a rule: a constructor that throws makes the payload unreadable
+ * @param <P> the payload type, usually a record; if its constructor throws, the payload is unreadable
  */
 public interface EventPayloadHandler<P> extends EventHandler {
 
-    /** What the payload is read as; fields that it does not have are ignored. */
+    /** Returns the type to deserialize the payload to. Unknown fields are ignored by default. */
     Class<P> payloadType();
 
     /**
-     * What is wrong with a payload that can be read; the event is dead then, with reason {@code rejected}.
+     * Validates the payload. An invalid event becomes a dead letter with reason {@code rejected}.
      *
-     * @return for people; must not hold what may not be written down. Empty when nothing is wrong
+     * @return empty if valid; otherwise a message, which is stored and must not contain secrets
      */
     default Optional<String> problemIn(P payload) {
         return Optional.empty();
     }
 
-    /** As {@link EventHandler#handle}. */
+    /** Handles one event with its payload; see {@link EventHandler#handle}. */
     Result handle(P payload, EventContext event) throws Exception;
 
     @Override
@@ -29,11 +29,11 @@ public interface EventPayloadHandler<P> extends EventHandler {
         return handle(event.payloadAs(payloadType()), event);
     }
 
-    /** What such a handler does. */
+    /** The function that {@link EventHandler#of} turns into a handler. */
     @FunctionalInterface
     interface Body<P> {
 
-        /** As {@link EventPayloadHandler#handle(Object, EventContext)}. */
+        /** See {@link EventPayloadHandler#handle(Object, EventContext)}. */
         Result handle(P payload, EventContext event) throws Exception;
     }
 }

@@ -10,47 +10,53 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * One run of one command, as an {@link ExternalHandler} sees it: without a connection. Everything here comes from its row as it was
- * claimed. Valid until the handler returns.
+ * Gives an {@link ExternalHandler} the command's data, without a database connection. The data is the row's state when
+ * it was claimed. Valid until the handler returns.
  */
 public interface ExternalContext {
 
-    /** The row id: the idempotency key for effects outside the database. */
+    /** Returns the row id. Use it as the idempotency key for effects outside the database. */
     UUID id();
 
-    /** The source that the row is in, as the configuration names it: the name of its database unless it has another. */
+    /** Returns the configured name of the command's source, by default the database name. */
     String source();
 
-    /** The command name as it stands in the row. */
+    /** Returns the command name as stored, including any version suffix. */
     String name();
 
-    /** The version of what {@link #payloadAs} reads: N of a {@code .vN} at the end of the name, else 1, or what {@link Upcaster}s made of it. */
+    /**
+     * Returns the payload version after any {@link Upcaster}s. The original version is N of a {@code .vN} name suffix,
+     * else 1.
+     */
     int version();
 
-    /** Rows of one key run one after the other, in the order in which they became due. */
+    /** Returns the ordering key. Commands with the same key run one at a time, in the order in which they became due. */
     Optional<String> orderingKey();
 
-    /** The payload's bytes as the row holds them; empty when the row has none. */
+    /** Returns the payload as stored, or empty if there is none. */
     Optional<Bytes> payload();
 
-    /** Media type of the payload; {@code application/json} or {@code application/octet-stream} unless the row says otherwise. */
+    /**
+     * Returns the payload's media type. The default is {@code application/json}, or {@code application/octet-stream}
+     * for a binary payload.
+     */
     String contentType();
 
     /**
-     * The payload, brought to the handler's version by {@link Upcaster}s and read from JSON; fields that the type does not have are ignored.
+     * Applies the {@link Upcaster}s and deserializes the JSON payload. Unknown fields are ignored by default.
      *
-     * @throws PayloadUnreadable naming field and position, if there is none, it is no JSON, or the type does not take it: the command is dead
-     *     at once when a handler lets it through
+     * @throws PayloadUnreadable if the payload is missing, is not JSON or does not fit the type. The message names
+     *     field and position. Unless the handler catches it, the command becomes a dead letter without retries
      */
     <T> T payloadAs(Class<T> type) throws PayloadUnreadable;
 
-    /** The row's own headers. */
+    /** Returns the headers that the application set. */
     Map<String, String> headers();
 
-    /** On whose behalf the command was scheduled. */
+    /** Returns the tenant, user and trace context in which the command was scheduled. */
     Origin origin();
 
-    /** The roles of {@link #origin()}, one by one. */
+    /** Returns the user roles of {@link #origin()} as a set. */
     default Set<String> roles() {
         String roles = origin().userRoles();
         return roles == null
@@ -61,6 +67,6 @@ public interface ExternalContext {
                         .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** 1 for the first run, one more after each run that used an attempt. */
+    /** Returns 1 plus the number of attempts used so far. */
     int attempt();
 }

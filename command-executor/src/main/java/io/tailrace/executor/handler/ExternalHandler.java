@@ -5,32 +5,32 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Runs commands whose effect is outside of the database (an HTTP call, an e-mail), or that take longer than a transaction may. It has
- * no connection and no transaction. Its row is claimed in a short one; a lease is renewed while it runs; what it returns is written down in another
- * short one, if the claim is still there. Its effect happens at least once: again, when the worker dies after the effect and before the
- * end is written. Give {@link ExternalContext#id()} to the receiver as idempotency key.
+ * A command handler that runs outside a database transaction, for remote calls or long tasks. A short transaction
+ * leases the row, and the lease is renewed during the run. A second transaction stores the result if the lease is still
+ * held.
  *
- * <p>Of what stands around a handler the gate, {@link #roles()}, logging, the check of the payload and the timeout apply; the
- * application's {@link CommandInterceptor}s do not, since they may count on the transaction.
+ * <p>The effect happens at least once: it is repeated if the worker dies before storing the result. Pass {@link
+ * ExternalContext#id()} to the receiver as an idempotency key.
  *
- * <p>Found and passed like any other {@link CommandHandler}.
+ * <p>Pauses, {@link #roles()}, logging, the payload check and the timeout apply as usual. {@link CommandInterceptor}s
+ * do not, because they may need a transaction. Register it like any other {@link CommandHandler}.
  */
 public interface ExternalHandler extends CommandHandler {
 
-    /** Longest time that a handler may ask for. */
+    /** The maximum value of {@link #timeout()}. */
     Duration LONGEST = Duration.ofDays(1);
 
-    /** How long a run may take, {@link #LONGEST} at most; empty for the handler timeout of the configuration. Asked at each run. */
+    /** Returns the timeout, at most {@link #LONGEST}, or empty for the configured handler timeout. Called for each run. */
     default Optional<Duration> timeout() {
         return Optional.empty();
     }
 
     /**
-     * Runs one command. It is interrupted when it outlasts its timeout, when the executor stops and when another worker may have its row; a
-     * result that it returns all the same counts.
+     * Executes one command. The thread is interrupted on timeout, on shutdown, and when the lease is lost. A result
+     * returned despite the interrupt still counts while the lease is held.
      *
-     * @return what became of it
-     * @throws Exception as of {@link CommandHandler#handle}
+     * @return the command's outcome
+     * @throws Exception see {@link CommandHandler#handle}
      */
     Result call(ExternalContext command) throws Exception;
 
@@ -39,7 +39,7 @@ public interface ExternalHandler extends CommandHandler {
         return call(command);
     }
 
-    /** A handler of one name, as short as it gets. */
+    /** Creates an external handler for one command name from a function. */
     static <P> ExternalHandler of(String name, Class<P> payloadType, Body<P> body) {
         return new ExternalHandler() {
             @Override
@@ -54,11 +54,11 @@ public interface ExternalHandler extends CommandHandler {
         };
     }
 
-    /** What such a handler does. */
+    /** The function that {@link ExternalHandler#of} turns into a handler. */
     @FunctionalInterface
     interface Body<P> {
 
-        /** As {@link ExternalHandler#call}, with the payload read. */
+        /** Like {@link ExternalHandler#call}, with the deserialized payload. */
         Result call(P payload, ExternalContext command) throws Exception;
     }
 }

@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Which handler answers to which command name, which to the events of subscriptions, and what stands around all of them. Immutable. */
+/** The registry of an application's command and event handlers, interceptors and upcasters. Immutable. */
 public final class Handlers {
 
     private final Map<String, CommandHandler> byName;
@@ -28,7 +28,6 @@ public final class Handlers {
     private final EventHandlers events;
     private final @Nullable ObjectMapper mapper;
 
-    /** A handler that answers to versions of a name. */
     private record Ranged(Versions versions, CommandHandler handler) {}
 
     private Handlers(Builder builder) {
@@ -43,12 +42,12 @@ public final class Handlers {
         this.mapper = builder.mapper;
     }
 
-    /** None: every command is one without a handler. */
+    /** Returns an empty registry. */
     public static Handlers none() {
         return builder().build();
     }
 
-    /** These. */
+    /** Returns a registry of the given command handlers. */
     public static Handlers of(CommandHandler... handlers) {
         Builder builder = builder();
         for (CommandHandler handler : handlers) {
@@ -57,12 +56,12 @@ public final class Handlers {
         return builder.build();
     }
 
-    /** Those that {@link ServiceLoader} finds with a class loader. */
+    /** Returns a registry of the implementations that {@link ServiceLoader} finds. */
     public static Handlers discovered(ClassLoader loader) {
         return builder().addDiscovered(loader).build();
     }
 
-    /** To add to these; what is added does not show here. */
+    /** Returns a builder that starts with a copy of this registry. */
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.byName.putAll(byName);
@@ -74,12 +73,12 @@ public final class Handlers {
         return builder;
     }
 
-    /** To collect some. */
+    /** Returns an empty builder. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** The handler of a command name, as it stands in the row. */
+    /** Finds the handler for a command name, which may have a version suffix. */
     public Optional<CommandHandler> find(String commandName) {
         CommandHandler exact = byName.get(commandName);
         if (exact != null || byBase.isEmpty()) {
@@ -93,19 +92,19 @@ public final class Handlers {
                         .findFirst());
     }
 
-    /** Those of events, and what stands around them. */
+    /** Returns the event handlers with their interceptors and upcasters. */
     public EventHandlers events() {
         return events;
     }
 
-    /** All names that are answered to; those of a handler with versions stand without them. */
+    /** Returns all handled command names. Names with a version range are listed without a suffix. */
     public Set<String> names() {
         Set<String> all = new TreeSet<>(byName.keySet());
         all.addAll(byBase.keySet());
         return all;
     }
 
-    /** A short text that is equal for handlers that accept the same command names and versions. */
+    /** Returns a short hash of the handled command names and versions. */
     public String digest() {
         Set<String> all = new TreeSet<>(byName.keySet());
         byBase.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
@@ -114,17 +113,17 @@ public final class Handlers {
                 .substring(0, 8);
     }
 
-    /** What stands around every handler of commands, from the outside in. */
+    /** Returns the command interceptors, outermost first. */
     public List<CommandInterceptor> interceptors() {
         return interceptors;
     }
 
-    /** What leads from one version of a command to the next. */
+    /** Returns the upcasters for commands. */
     public Upcasters upcasters() {
         return upcasters;
     }
 
-    /** The application's mapper for payloads, if it gave one. */
+    /** Returns the application's payload mapper, if one was set. */
     public Optional<ObjectMapper> objectMapper() {
         return Optional.ofNullable(mapper);
     }
@@ -137,7 +136,7 @@ public final class Handlers {
         return name.version(OptionalInt.empty()).orElse(1);
     }
 
-    /** Collects handlers; two that answer to one name are refused. Not for use by two threads. */
+    /** Builds a registry, and rejects two handlers for the same name and version. Not thread-safe. */
     public static final class Builder {
 
         private final Map<String, CommandHandler> byName = new HashMap<>();
@@ -150,14 +149,16 @@ public final class Handlers {
         private Builder() {}
 
         /**
-         * Adds one.
+         * Adds a command handler.
          *
-         * @throws IllegalArgumentException if it names nothing, something that is no command name, or a name that another one answers to
+         * @throws IllegalArgumentException if it declares no name, an invalid name, or a name that already has a
+         *     handler
          */
         public Builder add(CommandHandler handler) {
             Set<String> names = Set.copyOf(handler.names());
             if (names.isEmpty()) {
-                throw new IllegalArgumentException(handler.getClass().getName() + " answers to no command name");
+                throw new IllegalArgumentException(
+                        handler.getClass().getName() + " declares no command name; return at least one from names()");
             }
             if (handler instanceof ExternalHandler external) {
                 external.timeout().ifPresent(timeout -> checkTimeout(external, timeout));
@@ -175,31 +176,33 @@ public final class Handlers {
         }
 
         /**
-         * Adds one of events.
+         * Adds an event handler.
          *
-         * @throws IllegalArgumentException if what it names is no subscription or no pattern, or another one has its pattern there
+         * @throws IllegalArgumentException if its subscription name or a pattern is invalid, or the pattern already has
+         *     a handler in that subscription
          */
         public Builder add(EventHandler handler) {
             events.add(handler);
             return this;
         }
 
-        /** Adds what stands around every handler of commands; {@link CommandInterceptor#order} says where. */
+        /** Adds a command interceptor at the position given by {@link CommandInterceptor#order}. */
         public Builder add(CommandInterceptor interceptor) {
             interceptors.add(interceptor);
             return this;
         }
 
-        /** Adds what stands around every handler of events; {@link EventInterceptor#order} says where. */
+        /** Adds an event interceptor at the position given by {@link EventInterceptor#order}. */
         public Builder add(EventInterceptor interceptor) {
             events.add(interceptor);
             return this;
         }
 
         /**
-         * Adds one, of commands or of events.
+         * Adds an upcaster for commands or events.
          *
-         * @throws IllegalArgumentException if its name is none or has a version, or another one takes the same
+         * @throws IllegalArgumentException if its name is invalid or has a version suffix, or the name and version
+         *     already have an upcaster
          */
         public Builder add(Upcaster upcaster) {
             if (upcaster.isForEvents()) {
@@ -210,7 +213,10 @@ public final class Handlers {
             return this;
         }
 
-        /** Reads the payloads of commands and events with this mapper, as it is. {@link PayloadMapper#strict()} has the default checks. */
+        /**
+         * Sets the mapper for command and event payloads, which is used unchanged. {@link PayloadMapper#strict()} has
+         * the default checks.
+         */
         public Builder objectMapper(ObjectMapper own) {
             this.mapper = own;
             return this;
@@ -235,7 +241,7 @@ public final class Handlers {
             return this;
         }
 
-        /** The handlers as collected. */
+        /** Returns an immutable registry of everything added so far. */
         public Handlers build() {
             return new Handlers(this);
         }
@@ -271,27 +277,28 @@ public final class Handlers {
 
         private static void checkTimeout(ExternalHandler handler, Duration timeout) {
             if (timeout.toMillis() < 1 || timeout.compareTo(ExternalHandler.LONGEST) > 0) {
-                throw new IllegalArgumentException("%s asks for a timeout of %s; it may be 1 ms to %s"
+                throw new IllegalArgumentException("%s declares a timeout of %s; it must be 1 ms to %s"
                         .formatted(classOf(handler), timeout, ExternalHandler.LONGEST));
             }
         }
 
         private static RowName valid(String text, Object owner) {
             return RowName.command(text).match(valid -> valid, problem -> {
-                throw new IllegalArgumentException("%s answers to '%s': %s".formatted(classOf(owner), text, problem));
+                throw new IllegalArgumentException(
+                        "%s declares the invalid name '%s': %s".formatted(classOf(owner), text, problem));
             });
         }
 
         private static void refuseSuffix(RowName name, Object owner) {
             if (name.suffixVersion().isPresent()) {
                 throw new IllegalArgumentException(
-                        "%s says of which versions it is and names '%s'; take the version from the name"
+                        "%s declares versions() and the versioned name '%s'; remove the version from the name"
                                 .formatted(classOf(owner), name.text()));
             }
         }
 
         private static IllegalArgumentException twice(Object one, Object other, String name) {
-            return new IllegalArgumentException("both %s and %s answer to '%s'; take the name from one of them"
+            return new IllegalArgumentException("both %s and %s handle '%s'; remove the name from one of them"
                     .formatted(classOf(one), classOf(other), name));
         }
 

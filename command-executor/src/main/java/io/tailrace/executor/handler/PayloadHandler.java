@@ -3,26 +3,27 @@ package io.tailrace.executor.handler;
 import java.util.Optional;
 
 /**
- * A handler whose payload is read for it, before its transaction: {@link Upcaster}s bring it to the version of the type, Jackson makes a
- * {@code P} of it. What cannot be read is dead at once, with reason {@code payload-unreadable} and the field and position at which it fails.
+ * A command handler that receives its payload deserialized and validated. {@link Upcaster}s run first, then Jackson
+ * creates a {@code P}. An unreadable payload makes the command a dead letter without retries, with reason {@code
+ * payload-unreadable} and the failing field and position.
  *
- * @param <P> a record, as a rule: a constructor that throws makes the payload unreadable
+ * @param <P> the payload type, usually a record; if its constructor throws, the payload is unreadable
  */
 public interface PayloadHandler<P> extends CommandHandler {
 
-    /** What the payload is read as; fields that it does not have are ignored. */
+    /** Returns the type to deserialize the payload to. Unknown fields are ignored by default. */
     Class<P> payloadType();
 
     /**
-     * What is wrong with a payload that can be read; the command is dead then, with reason {@code rejected}.
+     * Validates the payload. An invalid command becomes a dead letter with reason {@code rejected}.
      *
-     * @return for people; must not hold what may not be written down. Empty when nothing is wrong
+     * @return empty if valid; otherwise a message, which is stored and must not contain secrets
      */
     default Optional<String> problemIn(P payload) {
         return Optional.empty();
     }
 
-    /** As {@link CommandHandler#handle}. */
+    /** Executes one command with its payload; see {@link CommandHandler#handle}. */
     Result handle(P payload, CommandContext command) throws Exception;
 
     @Override
@@ -30,11 +31,11 @@ public interface PayloadHandler<P> extends CommandHandler {
         return handle(command.payloadAs(payloadType()), command);
     }
 
-    /** What such a handler does. */
+    /** The function that {@link CommandHandler#of} turns into a handler. */
     @FunctionalInterface
     interface Body<P> {
 
-        /** As {@link PayloadHandler#handle(Object, CommandContext)}. */
+        /** See {@link PayloadHandler#handle(Object, CommandContext)}. */
         Result handle(P payload, CommandContext command) throws Exception;
     }
 }

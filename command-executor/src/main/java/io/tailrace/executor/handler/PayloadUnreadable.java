@@ -1,11 +1,14 @@
 package io.tailrace.executor.handler;
 
-/** The payload is not what the handler asks for: the command is dead at once, with reason {@code payload-unreadable}. */
+/**
+ * Thrown when a payload cannot be deserialized to the handler's type. The row becomes a dead letter without retries,
+ * with reason {@code payload-unreadable}.
+ */
 public final class PayloadUnreadable extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** Says what was asked for and what stands there; never the payload itself. */
+    /** @param problem describes the expected and the actual form; must not quote the payload */
     public PayloadUnreadable(String problem) {
         super(problem);
     }

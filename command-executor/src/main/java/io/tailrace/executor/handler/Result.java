@@ -5,45 +5,45 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** What became of a command. */
+/** The outcome that a handler returns for a command or event: success, failure, unavailable or snooze. */
 public sealed interface Result {
 
-    /** Furthest that a handler may put a command off, from now. */
+    /** The maximum time by which a handler may postpone a row. */
     Duration LONGEST_SNOOZE = Duration.ofDays(7);
 
-    /** The work is done; what was written over the connection commits with the completion of the command. */
+    /** Completes the row and commits the handler's writes with it. */
     static Result success() {
         return Success.INSTANCE;
     }
 
-    /** An attempt was used; the command is tried again until its attempts are used up. */
+    /** Uses an attempt. The row is retried until it reaches its retry limit. */
     static Result failure(String reason) {
         return new Failure(reason, true);
     }
 
-    /** Trying again would not help: the command is dead, with reason {@code rejected}. */
+    /** Makes the row a dead letter without retries, with reason {@code rejected}. */
     static Result rejected(String reason) {
         return new Failure(reason, false);
     }
 
-    /** Something the handler depends on is down: the command waits and no attempt is used. */
+    /** Reports that a dependency is down. The row is retried later and uses no attempt. */
     static Result unavailable(String dependency, Duration retryAfter) {
         return new Unavailable(dependency, retryAfter);
     }
 
-    /** The command is put off and no attempt is used. */
+    /** Postpones the row without using an attempt. */
     static Result snooze(Instant until) {
         return new Snooze(until);
     }
 
-    /** Takes one of the four ways. */
+    /** Applies the function that matches this result's type. */
     <T> T match(
             Function<Success, T> success,
             Function<Failure, T> failure,
             Function<Unavailable, T> unavailable,
             Function<Snooze, T> snooze);
 
-    /** Done. */
+    /** The handler succeeded. */
     record Success() implements Result {
 
         private static final Success INSTANCE = new Success();
@@ -59,10 +59,10 @@ public sealed interface Result {
     }
 
     /**
-     * Not done.
+     * The handler failed.
      *
-     * @param reason for people; must not hold what may not be written down
-     * @param retryable whether another attempt may help
+     * @param reason a message for operators; it is stored and must not contain secrets
+     * @param retryable whether another attempt may succeed
      */
     record Failure(String reason, boolean retryable) implements Result {
 
@@ -81,9 +81,9 @@ public sealed interface Result {
     }
 
     /**
-     * Could not be tried.
+     * A dependency of the handler is down.
      *
-     * @param dependency name of what is down
+     * @param dependency the dependency's name
      * @param retryAfter 0 to {@link #LONGEST_SNOOZE}
      */
     record Unavailable(String dependency, Duration retryAfter) implements Result {
@@ -107,9 +107,10 @@ public sealed interface Result {
     }
 
     /**
-     * Not now.
+     * The handler postponed the row.
      *
-     * @param until at most {@link #LONGEST_SNOOZE} ahead; further ahead counts as a failure, and one that has passed as now
+     * @param until the next run time; a past time means now, and more than {@link #LONGEST_SNOOZE} ahead counts as a
+     *     failure
      */
     record Snooze(Instant until) implements Result {
 

@@ -6,9 +6,9 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command that the calling thread runs. For code that handlers share with others, such as a client of the application's own:
- * {@code TailraceClient.builder().origin(RunningCommand.originOr(request))}. Within {@link CommandContext#outbox()} and
- * {@link CommandContext#commands()} it is not needed.
+ * Thread-local access to the command that is being handled. Use it in code that runs both inside and outside handlers,
+ * such as a shared client: {@code TailraceClient.builder().origin(RunningCommand.originOr(request))}. {@link
+ * CommandContext#outbox()} and {@link CommandContext#commands()} do not need it.
  */
 public final class RunningCommand {
 
@@ -16,13 +16,17 @@ public final class RunningCommand {
 
     private RunningCommand() {}
 
-    /** What this thread runs; empty outside of a handler. Within an {@link ExternalHandler} it has no connection. */
+    /**
+     * Returns this thread's command, or empty outside a handler. In an {@link ExternalHandler} the context has no
+     * connection.
+     */
     public static Optional<CommandContext> current() {
         return Optional.ofNullable(CURRENT.get());
     }
 
     /**
-     * On whose behalf the command of the calling thread runs, caused by that command; outside of a handler what another provider says.
+     * Returns a provider of the current command's origin, with that command as the cause. Outside a handler it
+     * delegates to {@code otherwise}.
      */
     public static OriginProvider originOr(OriginProvider otherwise) {
         return () -> {
@@ -31,7 +35,7 @@ public final class RunningCommand {
         };
     }
 
-    /** Does work as a part of this command, on whichever thread. What the thread ran before, if anything, it runs again afterwards. */
+    /** Runs {@code work} with the given command as the calling thread's current command, then restores the previous one. */
     public static <T> T within(CommandContext command, Callable<T> work) throws Exception {
         CommandContext before = CURRENT.get();
         CURRENT.set(command);

@@ -4,35 +4,36 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes of a payload of one version of a command or an event the payload of the next one, before it is read as a type. Several of one name make a
- * chain: from the version of the row up to the last one that its handler answers to, or as far as they lead.
+ * Converts a JSON payload from one version to the next before it is deserialized. The upcasters of a name are chained
+ * from the row's version up to the handler's highest version, or until one is missing.
  *
- * <p>One instance serves all workers at the same time. Found by {@link java.util.ServiceLoader}, or passed to {@link Handlers}.
+ * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
  */
 public interface Upcaster {
 
-    /** The name of a command, or of an event, without a version. */
+    /** Returns the command or event name, without a version suffix. */
     String name();
 
-    /** Whether it is for the events of its name, in whichever subscription; otherwise it is for the commands. */
+    /** Returns true if this applies to events, in all subscriptions, and false if it applies to commands. */
     default boolean isForEvents() {
         return false;
     }
 
-    /** The version that it takes, 1 at least; it leads to the one after it. */
+    /** Returns the input version, at least 1. The output has the next version. */
     int from();
 
     /**
-     * The payload of the next version. May change the one it is given. One that throws makes the payload unreadable, and the row dead.
+     * Returns the converted payload, and may modify the argument. An exception makes the row a dead letter with an
+     * unreadable payload.
      */
     JsonNode upcast(JsonNode payload);
 
-    /** For commands, from a function. */
+    /** Creates a command upcaster from a function. */
     static Upcaster of(String name, int from, UnaryOperator<JsonNode> change) {
         return of(name, false, from, change);
     }
 
-    /** For events, from a function. */
+    /** Creates an event upcaster from a function. */
     static Upcaster ofEvent(String name, int from, UnaryOperator<JsonNode> change) {
         return of(name, true, from, change);
     }

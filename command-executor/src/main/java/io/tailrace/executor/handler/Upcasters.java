@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What leads from version to version, of commands or of events. Immutable. */
+/** The registry of payload version converters ({@link Upcaster}s), by name and input version. Immutable. */
 public final class Upcasters {
 
     private final Map<String, Map<Integer, Upcaster>> byName;
@@ -17,7 +17,7 @@ public final class Upcasters {
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, each -> Map.copyOf(each.getValue())));
     }
 
-    /** Those that lead from a version of a name to the last one that is wanted, or as far as they go. */
+    /** Returns the upcasters from version {@code from} to version {@code last}, stopping at the first gap. */
     public List<Upcaster> chain(String nameWithoutVersion, int from, int last) {
         Map<Integer, Upcaster> byVersion = byName.get(nameWithoutVersion);
         List<Upcaster> chain = new ArrayList<>();
@@ -34,27 +34,26 @@ public final class Upcasters {
         return chain;
     }
 
-    /** Collects them. */
     static final class Builder {
 
         private final Map<String, Map<Integer, Upcaster>> byName = new HashMap<>();
 
-        /** @param name of the upcaster, which is valid */
+        /** @param name the upcaster's parsed name */
         void add(RowName name, Upcaster upcaster) {
             String who = upcaster.getClass().getName();
             if (name.suffixVersion().isPresent()) {
                 throw new IllegalArgumentException(
-                        "%s says of which versions it is and names '%s'; take the version from the name"
+                        "%s declares from() and the versioned name '%s'; remove the version from the name"
                                 .formatted(who, name.text()));
             }
             if (upcaster.from() < 1) {
-                throw new IllegalArgumentException("%s takes version %d of '%s'; the first version is 1"
+                throw new IllegalArgumentException("%s upcasts version %d of '%s'; the first version is 1"
                         .formatted(who, upcaster.from(), name.text()));
             }
             Upcaster other =
                     byName.computeIfAbsent(name.text(), any -> new HashMap<>()).putIfAbsent(upcaster.from(), upcaster);
             if (other != null) {
-                throw new IllegalArgumentException("both %s and %s take version %d of '%s'; remove one of them"
+                throw new IllegalArgumentException("both %s and %s upcast version %d of '%s'; remove one of them"
                         .formatted(other.getClass().getName(), who, upcaster.from(), name.text()));
             }
         }

@@ -1,30 +1,31 @@
 package io.tailrace.executor.handler;
 
 /**
- * Versions of a name, both ends included.
+ * An inclusive range of payload versions that a handler accepts.
  *
- * @param from 1 at least
- * @param to the one that the handler's payload type is for: {@link Upcaster}s lead no further
+ * @param from the lowest version, at least 1
+ * @param to the version of the handler's payload type, at which {@link Upcaster}s stop
  */
 public record Versions(int from, int to) {
 
     public Versions {
         if (from < 1 || to < from) {
-            throw new IllegalArgumentException("versions go from 1 or more upwards, not from " + from + " to " + to);
+            throw new IllegalArgumentException(
+                    "a version range needs 1 <= from <= to, but is from " + from + " to " + to);
         }
     }
 
-    /** All up to this one. */
+    /** Returns the range from 1 to {@code to}. */
     public static Versions upTo(int to) {
         return new Versions(1, to);
     }
 
-    /** From one to another. */
+    /** Returns the range with the given inclusive bounds. */
     public static Versions between(int from, int to) {
         return new Versions(from, to);
     }
 
-    /** Whether this one is among them. */
+    /** Returns whether the version is in this range. */
     public boolean contains(int version) {
         return version >= from && version <= to;
     }

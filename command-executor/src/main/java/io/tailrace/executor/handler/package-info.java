@@ -1,6 +1,6 @@
 /**
- * What an application writes: handlers of commands and of events, what stands around them, what they are given and what they answer. Nothing
- * here knows where a row comes from or how its end is written down.
+ * The API that applications implement: command and event handlers, interceptors and upcasters, with their contexts and
+ * results. It is independent of how rows are delivered and how outcomes are stored.
  */
 @NullMarked
 package io.tailrace.executor.handler;

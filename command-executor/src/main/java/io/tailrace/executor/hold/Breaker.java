@@ -4,27 +4,26 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Counts how often in a row what a name depends on was unavailable. Only a success ends the row: a failure says nothing about the
- * dependency, which may time out for one command and refuse the next. Pure; for use under its owner's lock.
+ * Counts consecutive "unavailable" results of one command or event name and decides when to pause it. A success resets
+ * the count. An ordinary failure does not, because a dependency that is down may also cause timeouts. Not thread-safe.
  */
 final class Breaker {
 
-    /** So often in a row. */
     static final int OPENS_AFTER = 10;
 
-    /** Over so many keys at least: one key alone may be at fault itself. */
+    /** Several keys must be affected, because a single key may itself be at fault. */
     static final int LEAST_KEYS = 3;
 
     private int inARow;
 
-    /** No more of them than are needed. */
+    /** Holds at most {@link #LEAST_KEYS} keys. */
     private final Set<String> keys = new HashSet<>();
 
     /**
-     * It was unavailable once more.
+     * Counts one "unavailable" result.
      *
-     * @param key of the row; its id if it has none
-     * @return whether the name is to be held now; the count begins anew
+     * @param key the row's ordering key, or its id if it has none
+     * @return whether the breaker opens, which also resets the count
      */
     boolean unavailable(String key) {
         inARow++;
@@ -38,7 +37,6 @@ final class Breaker {
         return true;
     }
 
-    /** It was there. */
     void succeeded() {
         inARow = 0;
         keys.clear();

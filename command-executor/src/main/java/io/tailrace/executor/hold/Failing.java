@@ -4,14 +4,14 @@ import io.tailrace.broker.Failures;
 import io.tailrace.contract.failure.FailureKind;
 
 /**
- * Whether something that is done again and again fails: tells when that begins and when it ends. A database that is down is no such failure,
- * that others tell; nor is a conflict with another transaction, which the next time does not meet. For one thread.
+ * Detects when a periodic task starts and stops failing, so that each change is logged once. It ignores database
+ * outages, which are reported elsewhere, and transaction conflicts, which a retry resolves. Not thread-safe.
  */
 final class Failing {
 
     private boolean failing;
 
-    /** It failed; true if that is news. */
+    /** Returns true if this failure starts a streak. */
     boolean begins(Exception failure) {
         FailureKind kind = Failures.kindOf(failure).orElse(FailureKind.ROW);
         if (failing || kind == FailureKind.PASSING || kind == FailureKind.CONFLICT) {
@@ -21,7 +21,7 @@ final class Failing {
         return true;
     }
 
-    /** It went well; true if that is news. */
+    /** Returns true if this success ends a streak. */
     boolean ends() {
         boolean was = failing;
         failing = false;

@@ -26,35 +26,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gate before a handler, and the watch over what it holds. A name is held by its row in the pause table; the copy here is as old as the
- * last look, so that the way of a row whose name is not held costs nothing. A row whose name may be held asks the table in its own
- * transaction. Once a second this looks again, wakes what is held no more, lets go what has a handler here, and sends the probes of broken
- * names. Any number of executors do so beside each other. Thread-safe.
+ * Tracks which command or event names are paused, and decides whether a claimed row may run.
+ *
+ * <p>The {@code pause} table is authoritative. It is cached, so rows of other names need no query. A row whose name is
+ * cached as paused rechecks the table in its own transaction.
+ *
+ * <p>Every second a timer refreshes the cache, resumes names whose missing handler this executor has, sends circuit
+ * breaker probes, and dispatches the rows of resumed names. Any number of executors may do so concurrently.
+ * Thread-safe.
  */
 public final class Holds implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Holds.class);
 
-    /** How late a worker may hear of a pause. */
+    /** Determines how late a worker may notice a pause. */
     private static final Duration EVERY = Duration.ofSeconds(1);
 
-    /** Rows that are woken in one transaction. */
+    /** The number of rows dispatched per transaction. */
     private static final int STEP = 1_000;
 
     private static final Duration SHORTEST_BREAK = Duration.ofSeconds(1);
 
     private static final Duration LONGEST_BREAK = Duration.ofMinutes(5);
 
-    /** After a probe that failed, which says neither that the dependency is there nor that it is not. */
+    /** The delay after a probe's ordinary failure, which does not show whether the dependency is available. */
     private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
 
-    /** A probe whose answer nobody has heard for so long beyond its timeout is given up. */
+    /** A probe is abandoned if it has no result this long after the handler timeout. */
     private static final Duration BEYOND_TIMEOUT = Duration.ofSeconds(60);
 
-    /** For so long after its end it is remembered what a row came to: a name that was held meanwhile has been heard of by then. */
+    /** How long a run's outcome stays valid. A concurrent pause reaches the cache within this time. */
     private static final Duration REMEMBERED = Duration.ofSeconds(5);
 
-    /** Rows whose ends are remembered; each has waited before. */
     private static final int MOST_REMEMBERED = 1_000;
 
     private final DataSource pool;
@@ -65,11 +68,11 @@ public final class Holds implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final Map<String, Breaker> breakers = new HashMap<>();
 
-    /** Names that were let go because they have a handler here. For the thread of the timer alone. */
-    private final Map<String, LetGo> letGo = new HashMap<>();
+    /** Names resumed because this executor has their handler. Used only by the timer thread. */
+    private final Map<String, LetGo> resumeBackoffs = new HashMap<>();
 
-    /** What rows came to just now, the oldest first. Guarded by itself. */
-    private final Map<UUID, Ran> ran = new LinkedHashMap<>() {
+    /** Outcomes of runs that may have been probes, oldest first. Guarded by itself. */
+    private final Map<UUID, Ran> recentRuns = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<UUID, Ran> eldest) {
             return size() > MOST_REMEMBERED;
@@ -80,16 +83,16 @@ public final class Holds implements AutoCloseable {
 
     private final Learnt learnt = new Learnt();
 
-    /** For the thread of the timer alone. */
+    /** Used only by the timer thread. */
     private final Failing failing = new Failing();
 
     private volatile @Nullable Map<String, Held> known;
 
     /**
-     * Over one database. Knows nothing before {@link #open} or the first row.
+     * The cache is loaded by {@link #open} or by the first claim.
      *
-     * @param handled names that have a handler here
-     * @param noun what the rows are, at the beginning of a line in the log
+     * @param handled tests whether this executor has a handler for a name
+     * @param noun the subject of log messages, such as "Commands"
      */
     public Holds(
             DataSource pool,
@@ -109,7 +112,6 @@ public final class Holds implements AutoCloseable {
         }
     }
 
-    /** Starts its watch. */
     public void open() {
         timer.scheduleWithFixedDelay(this::watch, 0, EVERY.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -117,13 +119,13 @@ public final class Holds implements AutoCloseable {
     /** Whether a claimed row may run. */
     public enum Verdict {
         RUN,
-        /** It runs, and a success resumes its name. */
+        /** The row runs, and a success resumes its name. */
         PROBE,
-        /** It waits until its name is resumed. */
+        /** The row waits until its name is resumed. */
         HELD,
-        /** It waits for an executor that has its handler. */
+        /** The row waits for an executor that has its handler. */
         MISSING,
-        /** It has no handler and must not wait. */
+        /** The row has no handler and must not wait. */
         UNHANDLED
     }
 
@@ -131,7 +133,7 @@ public final class Holds implements AutoCloseable {
         boolean answered = hasHandler && !config.switchedOff().containsKey(name);
         Map<String, Held> names = known;
         if (names == null) {
-            // The first rows may be faster than the first look.
+            // A row may arrive before the first poll.
             names = learn(table.all(claim));
         }
         Held held = table.isAmong(names, name) ? table.of(claim, name).orElse(null) : null;
@@ -149,7 +151,7 @@ public final class Holds implements AutoCloseable {
         }
     }
 
-    /** Why rows of this name do not run here. */
+    /** Explains whether the name's handler is missing or switched off. */
     public String whyNot(String name) {
         String off = config.switchedOff().get(name);
         return off == null
@@ -166,7 +168,8 @@ public final class Holds implements AutoCloseable {
             later(connection -> {
                 if (table.hold(connection, name, HoldKind.BROKEN, because, until)) {
                     LOG.warn(
-                            "{} of this name are held until a probe succeeds, a dependency is unavailable: name={} because={}, {} times in a row",
+                            "{} with this name are paused until a probe succeeds; a dependency is unavailable: name={} because={}, {}"
+                                    + " times in a row",
                             noun,
                             OneLine.of(name),
                             OneLine.whole(because),
@@ -190,7 +193,7 @@ public final class Holds implements AutoCloseable {
 
     private void letRun(Connection connection, String name) throws SQLException {
         if (table.release(connection, name, HoldKind.BROKEN)) {
-            LOG.info("{} of a name run again, one of them went well: name={}", noun, OneLine.of(name));
+            LOG.info("{} with this name are resumed after a successful probe: name={}", noun, OneLine.of(name));
         }
     }
 
@@ -202,13 +205,13 @@ public final class Holds implements AutoCloseable {
     /** A row ran after waiting. It may be the probe of a pause that this executor has not read yet. */
     public void ran(String name, UUID id, boolean well) {
         Ran now = new Ran(name, well, System.nanoTime());
-        synchronized (ran) {
-            ran.remove(id);
-            ran.put(id, now);
+        synchronized (recentRuns) {
+            recentRuns.remove(id);
+            recentRuns.put(id, now);
         }
     }
 
-    /** What was learnt last is still written down, if the database is there. */
+    /** Waits up to a second for pending updates to be written. */
     @Override
     public void close() {
         timer.shutdown();
@@ -238,7 +241,7 @@ public final class Holds implements AutoCloseable {
                         .count();
     }
 
-    /** Only names with a handler come here, so that there are no more breakers than those. */
+    /** Called only for names with a handler, which bounds the number of breakers. */
     private boolean opens(String name, String key) {
         synchronized (breakers) {
             return breakers.computeIfAbsent(name, any -> new Breaker()).unavailable(key);
@@ -261,29 +264,29 @@ public final class Holds implements AutoCloseable {
         try {
             connection = pool.getConnection();
         } catch (SQLException | RuntimeException down) {
-            LOG.debug("Held names are looked at later", down);
+            LOG.debug("No connection to poll paused names; will retry", down);
             return;
         }
         try (connection) {
             look(connection);
             if (failing.ends()) {
-                LOG.info("{} that are held by a name are looked after again", noun);
+                LOG.info("{}: polling of paused names has recovered", noun);
             }
         } catch (SQLException | RuntimeException failed) {
             if (!timer.isShutdown() && failing.begins(failed)) {
                 LOG.warn(
-                        "{} that are held by a name are not looked after, and not woken when that is resumed; tried every {} s: {}",
+                        "{}: polling of paused names failed, so rows of resumed names are not dispatched; retrying every {} s: {}",
                         noun,
                         EVERY.toSeconds(),
                         failed.getMessage(),
                         failed);
             } else {
-                LOG.debug("Held names are looked at later", failed);
+                LOG.debug("Failed to poll paused names; will retry", failed);
             }
         }
     }
 
-    /** Everything here is looked at again by the next watch, so a failure of it needs no more than that. */
+    /** A failure needs no recovery, because the next poll repeats every step. */
     private void look(Connection connection) throws SQLException {
         learnt.write(connection);
         Map<String, Held> names = learn(table.all(connection));
@@ -299,7 +302,7 @@ public final class Holds implements AutoCloseable {
         } while (woken == STEP && !timer.isShutdown());
     }
 
-    /** @param isWhole whether all names are held, so that a probe would find nothing out */
+    /** @param isWhole if true, no probe is sent because it could not run */
     private void tend(Connection connection, String name, Held held, boolean isWhole) throws SQLException {
         if (held.kind() == HoldKind.MISSING && isAnswered(name)) {
             letGo(connection, name);
@@ -309,16 +312,17 @@ public final class Holds implements AutoCloseable {
         if (held.kind() == HoldKind.BROKEN && held.probeDue() && !isWhole && isAnswered(name)) {
             Optional<UUID> probe =
                     table.probe(connection, name, config.handlerTimeout().plus(BEYOND_TIMEOUT));
-            probe.ifPresent(id -> LOG.debug("Probe of a broken name: name={} rowId={}", OneLine.of(name), id));
+            probe.ifPresent(
+                    id -> LOG.debug("Dispatched a circuit breaker probe: name={} rowId={}", OneLine.of(name), id));
         }
         connection.commit();
     }
 
-    /** A probe that ran before its name was known here to be broken. */
+    /** Applies the outcome of a probe that ran before this executor knew of the open circuit breaker. */
     private void listenFor(Connection connection, String name, UUID probe) throws SQLException {
         Ran came;
-        synchronized (ran) {
-            came = ran.remove(probe);
+        synchronized (recentRuns) {
+            came = recentRuns.remove(probe);
         }
         if (came == null || !came.name().equals(name) || System.nanoTime() - came.atNanos() > REMEMBERED.toNanos()) {
             return;
@@ -332,25 +336,25 @@ public final class Holds implements AutoCloseable {
 
     private void letGo(Connection connection, String name) throws SQLException {
         long now = System.nanoTime();
-        LetGo before = letGo.get(name);
+        LetGo before = resumeBackoffs.get(name);
         if ((before == null || before.isOver(now)) && table.release(connection, name, HoldKind.MISSING)) {
-            letGo.put(name, before == null ? LetGo.first(now) : before.again(now));
-            LOG.info("{} that waited for a handler run: name={}", noun, OneLine.of(name));
+            resumeBackoffs.put(name, before == null ? LetGo.first(now) : before.again(now));
+            LOG.info("{} that waited for a handler are resumed: name={}", noun, OneLine.of(name));
         }
     }
 
-    /** The one place where what is known changes: says which names are held and which are no more. */
+    /** Replaces the cache, and logs the names that were paused or resumed. */
     private synchronized Map<String, Held> learn(Map<String, Held> now) {
         Map<String, Held> before = known == null ? Map.of() : known;
         now.forEach((name, held) -> {
             Held was = before.get(name);
             if (was == null || was.kind() != held.kind()) {
-                LOG.info("{} of a name wait: name={} because={}", noun, OneLine.of(name), held.kind());
+                LOG.info("{} with this name are paused: name={} because={}", noun, OneLine.of(name), held.kind());
             }
         });
         Set<String> gone = new HashSet<>(before.keySet());
         gone.removeAll(now.keySet());
-        gone.forEach(name -> LOG.info("{} of a name wait no more: name={}", noun, OneLine.of(name)));
+        gone.forEach(name -> LOG.info("{} with this name are no longer paused: name={}", noun, OneLine.of(name)));
         known = Map.copyOf(now);
         return now;
     }

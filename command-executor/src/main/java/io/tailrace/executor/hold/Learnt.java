@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What was learnt of names and is to be written down, in its order. Any thread adds to it, one writes. */
+/** Pending writes to the {@code pause} table, in order. Any thread may add; one thread writes. */
 final class Learnt {
 
     private static final Logger LOG = LoggerFactory.getLogger(Learnt.class);
 
-    /** So often the database may refuse what is to be written down before that is given up. The workers learn it again. */
+    /** An update is dropped after this many failures. The workers then detect its cause again. */
     private static final int TRIES = 10;
 
     /** Guarded by itself. */
     private final Queue<Word> words = new ArrayDeque<>();
 
-    /** How often the first of them was refused. For the thread that writes. */
+    /** Failures of the first pending update. Used only by the writing thread. */
     private int refusals;
 
     interface Word {
@@ -32,7 +32,7 @@ final class Learnt {
         }
     }
 
-    /** Each in a transaction of its own, up to the first that is refused; that is tried again by the next call. */
+    /** Writes each update in its own transaction. Stops at the first failure, which the next call retries. */
     void write(Connection connection) throws SQLException {
         for (Word word = next(); word != null; word = next()) {
             try {
@@ -51,7 +51,7 @@ final class Learnt {
         }
     }
 
-    /** Throws when the connection is lost: then the word is not to blame, and what was thrown first says why. */
+    /** Throws if the connection is lost, so that the failure does not count against the update. */
     private static void takeBack(Connection connection, Exception refused) throws SQLException {
         try {
             connection.rollback();
@@ -60,15 +60,15 @@ final class Learnt {
         }
     }
 
-    /** One that is always refused must not keep the others from being written. */
+    /** Counts a failure. An update that always fails must not block later ones. */
     private boolean isGivenUp(Exception refused) {
         refusals++;
         if (refusals < TRIES) {
-            LOG.debug("What was learnt of a name is written down later", refused);
+            LOG.debug("Failed to update the pause table; will retry", refused);
             return false;
         }
         LOG.warn(
-                "A change to a held name cannot be stored in the pause table; it is detected again from the name's next rows",
+                "A change to a paused name cannot be stored in the pause table; it is detected again from the name's next rows",
                 refused);
         return true;
     }

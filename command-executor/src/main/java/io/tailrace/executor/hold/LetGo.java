@@ -3,10 +3,11 @@ package io.tailrace.executor.hold;
 import java.time.Duration;
 
 /**
- * A name was let go because it has a handler here. While a release is half rolled out, or where none handles some version of it, workers meet
- * its rows and hold it again. So it is left alone for longer each time: every round wakes all of its rows.
+ * Exponential backoff for resuming a name that was paused for a missing handler. During a rolling deployment, or if one
+ * version has no handler, workers pause the name again. Each resume dispatches all its rows, so repeats must slow down.
  *
- * @param pause before it is let go again
+ * @param atNanos the time of the last resume
+ * @param pause the minimum time until the next resume
  */
 record LetGo(long atNanos, Duration pause) {
 
@@ -14,7 +15,7 @@ record LetGo(long atNanos, Duration pause) {
 
     private static final Duration LONGEST = Duration.ofMinutes(10);
 
-    /** A name that stayed free for so long beyond its pause begins anew. */
+    /** The backoff resets if the name stays resumed this long beyond the delay. */
     private static final Duration FORGOTTEN = Duration.ofMinutes(1);
 
     static LetGo first(long now) {

@@ -17,20 +17,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor's meters. {@code name} is the command's name when a handler is registered for it, else {@value #NO_HANDLER}: names come
- * from rows, and rows may not make meters without end. A handler of many events may be registered for a pattern; see {@link Names}. Each
- * carries {@code source} and {@code subscription}: a process may run an executor for several. Thread-safe.
+ * Registers and updates the executor's Micrometer meters. Each has the tags {@code source} and {@code subscription},
+ * because a process may run several executors. Thread-safe.
+ *
+ * <p>To bound cardinality, the {@code name} tag is {@value #NO_HANDLER} for all names without a handler. {@link Names}
+ * also limits the names that match an event pattern.
  */
 public final class ExecutorMetrics {
 
-    /** What every name begins with. */
+    /** The prefix of all meter names. */
     public static final String PREFIX = "tailrace.executor.";
 
-    /** Stands for every name without a handler. */
+    /** The {@code name} tag of rows without a handler. */
     public static final String NO_HANDLER = "(no handler)";
+
+    private static final String SECONDS = "seconds";
 
     private final MeterRegistry registry;
     private final Tags own;
@@ -40,14 +45,14 @@ public final class ExecutorMetrics {
     private final AtomicInteger sourceDown;
     private final Timer dueLag;
 
-    /** By {@link System#nanoTime}; null when all that was read is settled. */
+    /** A {@link System#nanoTime} value; null if all rows read are finished. */
     private volatile @Nullable Long oldestOpen;
 
     private final Counter missing;
     private final Counter unreadable;
     private final Counter restarts;
 
-    /** The meters of every row, so that they need not be looked for each time. Names are few, see above. */
+    /** Caches the meters that every row updates, to avoid registry lookups. */
     private final ConcurrentMap<String, Timer> durations = new ConcurrentHashMap<>();
 
     private final ConcurrentMap<Processed, Counter> processed = new ConcurrentHashMap<>();
@@ -55,7 +60,7 @@ public final class ExecutorMetrics {
 
     private record Processed(String name, Outcome outcome) {}
 
-    /** Why a worker stepped back from a row. */
+    /** The reason why a worker retries a claim without using an attempt. */
     public enum StepBack {
         /** Another worker has the key or the row. */
         BUSY,
@@ -69,43 +74,34 @@ public final class ExecutorMetrics {
         OUTAGE,
         /** The connection was lost. */
         LOST,
-        /** An external run has ended whose claim was lost: what it came to is not written. */
+        /** An external run lost its claim, and its result was discarded. */
         FENCED
     }
 
-    /** What became of a row at a claim. */
+    /** The outcome of one claim, used as the {@code outcome} tag. */
     public enum Outcome {
         COMPLETED,
         FAILED,
         DEAD,
         SNOOZED,
         UNAVAILABLE,
-        /** Waits for its name. */
+        /** The row's name is paused. */
         HELD,
         BEHIND,
         EARLY,
-        /** Found done or cancelled. */
+        /** The row was already completed or cancelled. */
         SETTLED,
-        /** Found at a higher turn: its outcome was repeated. */
+        /** The row had a higher revision, so its stored outcome was sent again. */
         REPEATED,
         ROW_GONE
     }
 
-    /**
-     * Registers what does not depend on a row, for commands.
-     *
-     * @param source a tag that every meter carries
-     */
+    /** Creates the meters for commands. */
     public ExecutorMetrics(MeterRegistry registry, String source, int workers) {
         this(registry, source, Topics.COMMANDS, workers);
     }
 
-    /**
-     * Registers what does not depend on a row.
-     *
-     * @param source a tag that every meter carries
-     * @param subscription another one; {@code commands} is one
-     */
+    /** @param subscription a subscription's name, or {@code commands} */
     public ExecutorMetrics(MeterRegistry registry, String source, String subscription, int workers) {
         this.registry = registry;
         this.own = Tags.of("source", source, "subscription", subscription);
@@ -114,16 +110,13 @@ public final class ExecutorMetrics {
                 Objects.requireNonNull(registry.gauge("tailrace.executor.partitions", own, new AtomicInteger()));
         this.sourceDown =
                 Objects.requireNonNull(registry.gauge("tailrace.executor.source.down", own, new AtomicInteger()));
-        Gauge.builder("tailrace.executor.workers", () -> workers)
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
-        Gauge.builder("tailrace.executor.oldest.overdue.age", this::oldestAge)
-                .description("since the oldest row was read that is due and not settled; 0 when there is none")
-                .baseUnit("seconds")
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
+        gauge("tailrace.executor.workers", "Worker threads", null, own, () -> workers);
+        gauge(
+                "tailrace.executor.oldest.overdue.age",
+                "Time since the oldest unfinished row was read; 0 if there is none",
+                SECONDS,
+                own,
+                this::oldestAge);
         this.dueLag = Timer.builder("tailrace.executor.due.lag")
                 .tags(own)
                 .publishPercentileHistogram()
@@ -133,82 +126,66 @@ public final class ExecutorMetrics {
         this.restarts = registry.counter("tailrace.executor.intake.restarts", own);
     }
 
-    /** How many workers are busy, asked when the meter is read. */
     public void running(IntSupplier busy) {
-        Gauge.builder("tailrace.executor.running", busy::getAsInt)
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
+        gauge("tailrace.executor.running", "Busy workers", null, own, busy::getAsInt);
     }
 
-    /** How many runs take no notice of their timeout, asked when the meter is read. */
     public void outlasting(IntSupplier runs) {
-        Gauge.builder("tailrace.executor.outlasting", runs::getAsInt)
-                .description("runs that go on 10 s after their timeout; each has a worker, and only a restart frees it")
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
+        gauge(
+                "tailrace.executor.outlasting",
+                "Handlers still running 10 s after their timeout; each occupies a worker",
+                null,
+                own,
+                runs::getAsInt);
     }
 
-    /** How many different sets of handlers the executors of the source have; asked when the meter is read. */
     public void handlerSets(IntSupplier sets) {
-        Gauge.builder("tailrace.executor.handler.sets", sets::getAsInt)
-                .description(
-                        "different sets of handlers that the executors of the source have; more than 1 is a mistake that lasts")
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
+        gauge(
+                "tailrace.executor.handler.sets",
+                "Distinct handler sets among the executors of the source",
+                null,
+                own,
+                sets::getAsInt);
     }
 
-    /** Names that are held, of a kind; asked when the meter is read. */
     public void held(String kind, IntSupplier names) {
-        Gauge.builder("tailrace.executor.held.names", names::getAsInt)
-                .tags(own.and("kind", kind))
-                .strongReference(true)
-                .register(registry);
+        gauge("tailrace.executor.held.names", "Paused names", null, own.and("kind", kind), names::getAsInt);
     }
 
-    /** Since when a row of a name is answered by nothing but that something is unavailable; asked when the meter is read. */
     public void unavailable(String name, DoubleSupplier oldestSeconds) {
         unavailable.computeIfAbsent(
                 names.label(name),
-                one -> Gauge.builder("tailrace.executor.unavailable.age", oldestSeconds::getAsDouble)
-                        .description(
-                                "since the row was met first whose handler has said ever since that something is unavailable;"
-                                        + " 0 when there is none")
-                        .baseUnit("seconds")
-                        .tags(own.and("name", one))
-                        .strongReference(true)
-                        .register(registry));
+                one -> gauge(
+                        "tailrace.executor.unavailable.age",
+                        "Longest current wait for an unavailable dependency; 0 if there is none",
+                        SECONDS,
+                        own.and("name", one),
+                        oldestSeconds::getAsDouble));
     }
 
-    /** Takes secrets out of rows of this source; asked when the meter is read. */
     public void scrubs(DoubleSupplier lagSeconds) {
-        Gauge.builder("tailrace.executor.scrub.lag", lagSeconds::getAsDouble)
-                .description(
-                        "since it was said that a row is done of which the secrets still stand in the row; 0 when there is none")
-                .baseUnit("seconds")
-                .tags(own)
-                .strongReference(true)
-                .register(registry);
+        gauge(
+                "tailrace.executor.scrub.lag",
+                "Age of the oldest pending scrub; 0 if there is none",
+                SECONDS,
+                own,
+                lagSeconds::getAsDouble);
     }
 
-    /** So many rows had their secrets taken out of them. */
     public void scrubbed(int rows) {
         registry.counter("tailrace.executor.scrubbed.rows", own).increment(rows);
     }
 
-    /** A row that is done keeps its secrets: the database refuses to change it. */
+    /** Counts a finished row that keeps its secrets because the database rejected the update. */
     public void scrubRefused() {
         registry.counter("tailrace.executor.scrub.refused.rows", own).increment();
     }
 
-    /** Rows read and not settled. */
     public void queued(int rows) {
         queued.set(rows);
     }
 
-    /** When the oldest row was read that is not settled, by {@link System#nanoTime}; empty when there is none. */
+    /** Sets the {@link System#nanoTime} at which the oldest unfinished row was read; empty if there is none. */
     public void oldestOpen(OptionalLong nanos) {
         oldestOpen = nanos.isPresent() ? nanos.getAsLong() : null;
     }
@@ -218,32 +195,29 @@ public final class ExecutorMetrics {
         return oldest == null ? 0 : Math.max(0, System.nanoTime() - oldest) / 1e9;
     }
 
-    /** Partitions of this member. */
     public void assigned(int partitions) {
         assigned.set(partitions);
     }
 
-    /** Whether the database is down. */
     public void sourceDown(boolean down) {
         sourceDown.set(down ? 1 : 0);
     }
 
-    /** A record on one of our topics is not ours. */
+    /** Counts a record on an internal topic that cannot be decoded. */
     public void unreadable() {
         unreadable.increment();
     }
 
-    /** The Kafka client was replaced. */
+    /** Counts a replacement of the Kafka consumer. */
     public void intakeRestarted() {
         restarts.increment();
     }
 
-    /** A row begins to run, so long after it was due. */
+    /** Records the time from a row's due time to the start of its handler. */
     public void started(long lagMillis) {
         dueLag.record(lagMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** A handler ran for so long. */
     public void ran(String name, Duration duration) {
         durations
                 .computeIfAbsent(
@@ -251,7 +225,6 @@ public final class ExecutorMetrics {
                 .record(duration);
     }
 
-    /** What became of a row. */
     public void settled(String name, Outcome outcome) {
         processed
                 .computeIfAbsent(
@@ -261,37 +234,43 @@ public final class ExecutorMetrics {
                 .increment();
     }
 
-    /** A run of a row used so many attempts. */
     public void attempted(String name, int used) {
         registry.counter("tailrace.executor.attempts", own.and("name", names.label(name)))
                 .increment(used);
     }
 
-    /** A row was claimed and nobody here answers to its name. */
     public void handlerMissing() {
         missing.increment();
     }
 
-    /** Nothing was used, the row comes again. */
     public void steppedBack(StepBack why) {
         registry.counter("tailrace.executor.stepped.back", own.and("why", word(why)))
                 .increment();
     }
 
-    /** An answer was acknowledged. */
+    /** Counts a reply that Kafka acknowledged. */
     public void answered(Kind kind) {
         registry.counter("tailrace.executor.answers", own.and("kind", kind.text()))
                 .increment();
     }
 
-    /** An answer did not get through and is made again. */
+    /** Counts a reply that failed to send and will be rebuilt. */
     public void answerFailed() {
         registry.counter("tailrace.executor.answers.failed", own).increment();
     }
 
-    /** An answer was not sent because it may be true no more; it is made again. */
+    /** Counts a reply that was too old to send and will be rebuilt. */
     public void answerOutdated() {
         registry.counter("tailrace.executor.answers.outdated", own).increment();
+    }
+
+    private Gauge gauge(String name, String description, @Nullable String unit, Tags tags, Supplier<Number> value) {
+        return Gauge.builder(name, value)
+                .description(description)
+                .baseUnit(unit)
+                .tags(tags)
+                .strongReference(true)
+                .register(registry);
     }
 
     private static String word(Enum<?> value) {

@@ -4,8 +4,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Names as labels, up to {@value #MOST}; all that come after them are {@value #OTHERS}. A handler of events may answer to a pattern, and
- * so to names without end. Thread-safe; a race makes one label more.
+ * Limits the {@code name} metric tag to {@value #MOST} distinct values. Further names become {@value #OTHERS}, because
+ * an event pattern can match any number of names. Thread-safe; a race may slightly exceed the limit.
  */
 final class Names {
 

@@ -1,4 +1,4 @@
-/** What is counted and timed on the way: every meter of the executor has its name here and nowhere else. */
+/** Defines all meters of the executor and the fast path. */
 @NullMarked
 package io.tailrace.executor.metric;
 

@@ -7,12 +7,10 @@ import io.tailrace.executor.metric.ExecutorMetrics;
 import io.tailrace.executor.settle.Replies;
 
 /**
- * The collaborators that all workers of one channel share.
+ * The collaborators shared by all workers of one channel, that is, of commands or of one subscription.
  *
- * @param pool its connections are not in autocommit mode
+ * @param pool supplies connections with autocommit off
  * @param database pauses the workers during a database outage
- * @param pauses says which names may run
- * @param replies sends answers to the router
  */
 public record Channel(
         HikariDataSource pool,

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out and tells what keeps rows from being claimed, so that none of them waits without a word. Thread-safe. */
+/** Diagnoses and logs why rows cannot be claimed, such as SQL errors and long-held locks. Thread-safe. */
 final class ClaimTroubles {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClaimTroubles.class);
 
-    /** Names and rows are without end, the memory of what was told is not. */
+    /** Bounds the sets that suppress repeated log messages. */
     private static final int MOST_TOLD = 1_000;
 
     private final RowTable table;
@@ -30,16 +30,16 @@ final class ClaimTroubles {
 
     private final Duration longestRun;
 
-    /** Steps back from a row that another session has, before that session is looked for. */
+    /** The number of backoffs from a locked row between two queries for the locking session. */
     private final int patience;
 
-    /** SQLSTATEs that kept rows from their claims, each told once: what keeps one row keeps them all. */
-    private final Set<String> refused = ConcurrentHashMap.newKeySet();
+    /** Each SQLSTATE is logged once, because the same error usually affects all rows. */
+    private final Set<String> loggedStates = ConcurrentHashMap.newKeySet();
 
-    /** Rows of which it was told who has them. */
+    /** Rows whose locking sessions have been logged. */
     private final Set<UUID> blocked = ConcurrentHashMap.newKeySet();
 
-    /** @param longestRun no worker has a row or its key for longer */
+    /** @param longestRun the longest time that a worker locks a row or its key */
     ClaimTroubles(RowTable table, SourceGate gate, Duration longestRun) {
         this.table = table;
         this.gate = gate;
@@ -47,21 +47,21 @@ final class ClaimTroubles {
         this.patience = (int) longestRun.dividedBy(Step.MAX_BUSY_BACKOFF) + 10;
     }
 
-    /** A claim, a stamp or its commit was refused. An outage, or what an operator has to mend, is the gate's to tell. */
+    /** Logs a failed claim, stamp or commit. {@link SourceGate} reports outages and unmet requirements instead. */
     void refused(Task head, SQLException error) {
         if (AttemptUse.of(error) == AttemptUse.LOST || gate.isDown(error)) {
             return;
         }
         String state = Objects.requireNonNullElse(error.getSQLState(), "none");
-        if (refused.size() < MOST_TOLD && refused.add(state)) {
+        if (loggedStates.size() < MOST_TOLD && loggedStates.add(state)) {
             LOG.warn(
-                    "Rows cannot be claimed or stamped, each is tried until it can; said once per SQLSTATE: {}",
+                    "Rows cannot be claimed or stamped and will be retried; logged once per SQLSTATE: {}",
                     head.record(),
                     error);
         }
     }
 
-    /** Whether a run has ended so because of an outage, which others meet too. Then no row is handed out until it is over. */
+    /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
     boolean areOutage(@Nullable Throwable error, Decisions.Facts facts) {
         return Decisions.mayBeOutage(error, facts) && gate.isDown(new SQLException(error));
     }
@@ -72,7 +72,7 @@ final class ClaimTroubles {
         if (verdict == Claim.Verdict.BUSY) {
             busy(connection, row, task.stepsBack());
         } else if (!blocked.isEmpty() && blocked.remove(row.id())) {
-            LOG.info("The row that another session had locked is claimed: rowId={}", row.id());
+            LOG.info("Claimed a row that another session had locked: rowId={}", row.id());
         }
         if (verdict == Claim.Verdict.UNSEEN && task.stepsBack() == 10) {
             LOG.info("Row waits for its transaction to become visible: {}", task.record());
@@ -85,13 +85,14 @@ final class ClaimTroubles {
         }
         String sessions = table.sessionsWith(connection, row, longestRun);
         if (sessions.isEmpty()) {
-            // An external handler has it, or others that come and go.
+            // An external handler has leased the row, or short transactions lock it in succession.
             return;
         }
         blocked.add(row.id());
         LOG.warn(
-                "A row cannot be claimed, an open transaction has locked it or its key for longer than any handler may run; what is behind it"
-                        + " waits too. End that transaction, or SELECT pg_terminate_backend(pid): rowId={} key={} sessions={}",
+                "A row cannot be claimed: an open transaction has locked it or its key for longer than the handler "
+                        + "timeout. Later rows of the key are blocked. End that transaction, or SELECT pg_terminate_backend(pid): "
+                        + "rowId={} key={} sessions={}",
                 row.id(),
                 OneLine.of(row.orderingKey()),
                 OneLine.whole(sessions));

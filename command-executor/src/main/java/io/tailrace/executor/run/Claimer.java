@@ -25,7 +25,8 @@ record Claimer(Channel channel, CrashSuspects suspects, ClaimTroubles troubles) 
             Until.after(Duration.ofSeconds(1)),
             ErrorTrail.of(
                     "HandlerElsewhere",
-                    "no partition is known of the executors that may have its handler; if this lasts, run fewer executors"),
+                    "cannot forward the command: the executors that may have its handler own no known partition; if this "
+                            + "persists, run fewer executors"),
             Outcome.UNAVAILABLE);
 
     /** A claim in an open transaction, and the next action for its row. */
@@ -88,7 +89,10 @@ record Claimer(Channel channel, CrashSuspects suspects, ClaimTroubles troubles) 
         };
     }
 
-    /** The command first gets a place and passes through its lane. That blocks its key, and the router dispatches it again if no executor answers. */
+    /**
+     * The command first gets a place and passes through its lane. That blocks its key, and the router dispatches it
+     * again if no executor replies. The claim fences a duplicate.
+     */
     private static Decision forward(Task task, Claim claim, Peers.Target peer) {
         if (!task.record().released() || claim.theRow().progress().place() == null) {
             return TAKE_PLACE;

@@ -10,14 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Commands: all of one stands in its row.
+ * Looks up the handlers, interceptors and upcasters for commands.
  *
- * @param handlers by name
- * @param peers get the commands which have no handler here
+ * @param peers receive the commands that have no handler in this process
  */
 public record CommandHandling(Handlers handlers, Peers peers) implements Handling {
 
-    /** Without other executors. */
+    /** Creates an instance that never forwards commands. */
     public CommandHandling(Handlers handlers) {
         this(handlers, Peers.NONE);
     }

@@ -15,10 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts an attempt for a row that crashes the process.
+ * Counts an attempt for a row whose handler crashes the process, so that the row cannot cause an endless crash loop.
  *
- * <p>The first rows of a partition whose owner died are suspects. A suspect gets a committed provisional failure before it runs, and the
- * run's transaction removes that failure. If this process dies too, the failure stays and the next owner answers it. Thread-safe.
+ * <p>The first rows of a partition whose owner died are suspects; that first crash is not counted. A suspect gets a
+ * committed provisional failure before it runs, and the run's transaction removes that failure. If this process dies
+ * too, the failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash
+ * costs only one of them an attempt. Thread-safe.
  */
 record CrashSuspects(Channel channel) {
 
@@ -60,7 +62,7 @@ record CrashSuspects(Channel channel) {
         return task.isSuspect() && ClaimState.of(task).beforeFailure == null;
     }
 
-    /** Ends the claim's transaction. No answer is sent for the failure while this process lives. */
+    /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
     void commitProvisionalFailure(Connection connection, Task task, Claim claim, Decision.Wait failure)
             throws SQLException {
         Stamp stamp = Stamper.write(connection, channel.table(), claim, failure, false);

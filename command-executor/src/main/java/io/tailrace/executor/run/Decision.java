@@ -32,7 +32,7 @@ sealed interface Decision {
     /**
      * Run the handler.
      *
-     * @param probe the run tests whether a broken name works again
+     * @param probe whether the run tests an open circuit breaker
      */
     record Run(CommandHandler handler, boolean probe) implements Decision {}
 
@@ -45,8 +45,8 @@ sealed interface Decision {
     /**
      * Stamp the row as waiting.
      *
-     * @param used attempts, 0 or 1
-     * @param outcome for the metric
+     * @param used 0 or 1
+     * @param outcome the metric label
      */
     record Wait(int used, Until until, @Nullable ErrorTrail trail, Outcome outcome) implements Decision {}
 

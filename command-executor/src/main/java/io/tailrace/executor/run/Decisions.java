@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Concludes from the end of a run what is to become of the row. Pure. */
+/** Decides whether a row that did not succeed is retried, paused or made a dead letter. All methods are pure. */
 final class Decisions {
 
     /** Error class of a failure that the handler returned. */
@@ -37,15 +37,14 @@ final class Decisions {
     private Decisions() {}
 
     /**
-     * What is known when a decision is made.
+     * The inputs of a decision.
      *
-     * @param row as it was claimed
-     * @param policy of its name
-     * @param timeout of a run
-     * @param veil over what the handler says, which may quote the row's secrets
-     * @param conflicts of this row in a row, before this one
-     * @param now by our clock
-     * @param chance for the jitter, in [0, 1)
+     * @param row the row's state when it was claimed
+     * @param timeout the handler timeout
+     * @param veil hides the row's secrets in error messages
+     * @param conflicts the row's consecutive conflicts before this run
+     * @param now the time on the executor's clock
+     * @param chance a random value in [0, 1)
      */
     record Facts(
             CommandRow row,
@@ -62,9 +61,9 @@ final class Decisions {
     }
 
     /**
-     * After a run that was not a success.
+     * Decides after an unsuccessful run.
      *
-     * @param unusable why the transaction could not be taken back to the savepoint; absent when it could
+     * @param unusable the error of the rollback to the savepoint, or null if that succeeded
      */
     static Decision after(Ending ending, @Nullable SQLException unusable, Facts facts) {
         if (ending.ended() == RunGuard.Ended.STOP || ending.ended() == RunGuard.Ended.FENCED) {
@@ -76,7 +75,7 @@ final class Decisions {
         AttemptUse thrown = ending.thrown() == null ? AttemptUse.ATTEMPT : AttemptUse.of(ending.thrown());
         if (unusable != null) {
             AttemptUse lost = AttemptUse.of(unusable);
-            // The first error says why the session is gone, if it says anything; the second only that it is.
+            // The handler's error may show why the session ended. The rollback error usually shows only that it ended.
             if (thrown == AttemptUse.TIMEOUT || lost == AttemptUse.TIMEOUT) {
                 return failure(timeout(facts, ending.thrown() != null ? ending.thrown() : unusable), facts);
             }
@@ -103,8 +102,9 @@ final class Decisions {
     }
 
     /**
-     * Whether an error may be that of an outage, which uses no attempt. Then the database is to be asked: an outage shows to others too. If it does not,
-     * this row alone is at fault, or another database is out that its handler speaks to, and that is for the handler to report as unavailable.
+     * Returns whether the error may indicate a database outage, which uses no attempt. The caller must confirm that on
+     * another connection. Otherwise the row is at fault, or the handler uses another database and should itself report
+     * it as unavailable.
      */
     static boolean mayBeOutage(@Nullable Throwable error, Facts facts) {
         return error != null
@@ -112,14 +112,10 @@ final class Decisions {
                 && facts.conflicts() < AttemptUse.MOST_CONFLICTS;
     }
 
-    /**
-     * After complete() or COMMIT refused what a handler had done; the transaction is gone in any case.
-     *
-     * @param error what the database said
-     */
+    /** Decides after the completion stamp or the COMMIT failed. The transaction is no longer usable. */
     static Decision afterCompletion(SQLException error, Facts facts) {
         return switch (AttemptUse.of(error)) {
-            // The row is read again: it may be done.
+            // The commit may have succeeded; the next claim finds out.
             case LOST -> new Decision.Repeat(StepBack.LOST);
             case CONFLICT ->
                 facts.conflicts() < AttemptUse.MOST_CONFLICTS
@@ -131,8 +127,9 @@ final class Decisions {
     }
 
     /**
-     * Of a row that may kill this process, before it runs: what is to stand on it if it does. Never death, which would let go of its
-     * dedup_key although it runs: after the last attempt it is due at once, and who meets it then says {@link #diedOfIt}.
+     * Returns the provisional failure for a row that may crash this process. The row is never stamped dead, which would
+     * free its {@code dedup_key} during the run. After the last attempt it is due immediately, and the next claim
+     * applies {@link #diedOfIt}.
      */
     static Decision.Wait workerDied(Facts facts) {
         return failure(WORKER_DIED, facts) instanceof Decision.Wait wait
@@ -140,22 +137,20 @@ final class Decisions {
                 : new Decision.Wait(1, Until.after(Duration.ZERO), WORKER_DIED, Outcome.FAILED);
     }
 
-    /** Of a row that has used its last attempt up, and a process with it. */
     static Decision diedOfIt() {
         return new Decision.Die(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
     }
 
-    /** After complete() said that the claim is not ours any more. */
+    /** Decides after the completion stamp found that this transaction no longer holds the claim. */
     static Decision claimLost(Facts facts) {
         return failure(transactionGone(null, facts), facts);
     }
 
     /**
-     * No handler answers to the name. One that is no name at all was given up by the router and replayed by an operator; no worker
-     * will ever have a handler for it.
+     * Decides for a row without a handler. A row with an invalid name, replayed after the router rejected it, can never
+     * have one and does not wait.
      *
-     * @param wait whether another worker may have one
-     * @param why for people
+     * @param wait whether the row waits for an executor that has the handler
      */
     static Decision missing(CommandRow row, boolean wait, String why) {
         Optional<String> problem = RowName.command(row.name()).match(name -> Optional.empty(), Optional::of);
@@ -163,13 +158,11 @@ final class Decisions {
             return new Decision.Die(1, Reason.NAME_INVALID, ErrorTrail.of("NameInvalid", problem.get()));
         }
         return wait
-                ? new Decision.Hold(row.name(), ErrorTrail.of(MISSING, why + ", it waits"))
+                ? new Decision.Hold(row.name(), ErrorTrail.of(MISSING, why + "; the row waits"))
                 : new Decision.Die(1, Reason.HANDLER_MISSING, ErrorTrail.of(MISSING, why));
     }
 
-    /**
-     * No handler answers to an event: it is tried once more on the normal wait, for a worker that has one, and then dead.
-     */
+    /** Retries an event without a handler once, in case another executor has one. Then it becomes a dead letter. */
     static Decision missingForEvent(Facts facts) {
         ErrorTrail trail = ErrorTrail.of(
                 MISSING, "no handler is registered for " + facts.row().name());
@@ -180,13 +173,12 @@ final class Decisions {
                         1, Until.after(facts.policy().waitAfter(attempts, facts.chance())), trail, Outcome.FAILED);
     }
 
-    /** An external handler had it and is not heard of any more. It is tried again like after any other failure. */
+    /** Treats the expired lease of an external handler as an ordinary failure. */
     static Decision expired(Facts facts) {
         return failure(
                 ErrorTrail.of(
                         "ClaimExpired",
-                        "the worker that ran it was not heard of for as long as its lease; whether its effect has happened is not"
-                                + " known"),
+                        "the worker did not renew its lease; whether the handler's effect has happened is not known"),
                 facts);
     }
 
@@ -200,17 +192,19 @@ final class Decisions {
         return new Decision.Die(0, reason, trail);
     }
 
-    /** What a run needs cannot be had. */
+    /** Decides for an event whose payload could not be loaded from the raw topic. */
     static Decision incomplete(Handling.Missing missing, Facts facts) {
         return switch (missing) {
             case GONE ->
                 new Decision.Die(
-                        0, Reason.ROW_GONE, ErrorTrail.of("PayloadGone", "the payload stands in no topic any more"));
+                        0, Reason.ROW_GONE, ErrorTrail.of("PayloadGone", "the payload is no longer in the raw topic"));
             case OUT_OF_REACH ->
                 new Decision.Wait(
                         0,
                         Until.after(facts.policy().waitAfter(1, facts.chance())),
-                        ErrorTrail.of("PayloadOutOfReach", "the raw topic that has the payload does not answer"),
+                        ErrorTrail.of(
+                                "PayloadOutOfReach",
+                                "the payload cannot be loaded because the raw topic is unreachable"),
                         Outcome.UNAVAILABLE);
         };
     }
@@ -240,7 +234,7 @@ final class Decisions {
                             RETURNED, "snoozed until " + until + ", more than " + Result.LONGEST_SNOOZE + " ahead"),
                     facts);
         }
-        // One that has passed may be further back than a timestamptz goes.
+        // A past instant may be outside the range of timestamptz.
         Instant wake = until.isBefore(facts.now()) ? facts.now() : until;
         return new Decision.Wait(0, Until.at(wake.toEpochMilli()), null, Outcome.SNOOZED);
     }
@@ -264,8 +258,8 @@ final class Decisions {
 
     private static ErrorTrail transactionGone(@Nullable SQLException unusable, Facts facts) {
         String message =
-                "the handler returned success and its transaction cannot commit: it has ended it, changed the command's own row, or"
-                        + " passed over an error of a statement";
+                "the handler returned success but its transaction cannot commit: the handler ended the transaction, "
+                        + "changed the command's own row, or ignored a failed statement";
         return unusable == null
                 ? ErrorTrail.of("TransactionGone", message)
                 : new ErrorTrail(

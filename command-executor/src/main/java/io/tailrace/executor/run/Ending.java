@@ -4,13 +4,12 @@ import io.tailrace.executor.handler.Result;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a run ended, before anything is concluded from it.
+ * The raw outcome of one handler call: its result or exception, and whether it was aborted.
  *
- * @param result what the handler returned
- * @param thrown what the handler, or the completion of its work, threw; one of the two is there
- * @param ended whether somebody ended it from outside
- * @param begun whether it came to the handler, which may have written something
- * @param interruptedByOthers whether somebody interrupted the thread for a reason that is not this run
+ * @param result null if the call threw
+ * @param thrown null if the call returned
+ * @param begun whether the handler or an interceptor was entered and may have written data
+ * @param interruptedByOthers whether code other than the {@link RunGuard} interrupted the thread
  */
 record Ending(
         @Nullable Result result,

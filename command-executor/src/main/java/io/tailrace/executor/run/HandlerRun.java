@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Calls a handler and catches whatever it throws. Around the handler stand, from the outside in: the role check, the logging context, the
- * payload check, the timeout, and the application's interceptors. Immutable.
+ * Invokes an application's handler and captures its result or exception. The call is wrapped, outermost first, in the
+ * logging context, the role check, the payload check, the timeout and the application's interceptors. Immutable.
  */
 public final class HandlerRun {
 
@@ -78,7 +78,7 @@ public final class HandlerRun {
         Future<?> renewal = guard.beside(lease.beat(), lease::renewWhenDue);
         try {
             Ending ending = call.run(() -> lease.guards(guard.watch(null, limit, claim.id(), claim.name())));
-            // A returned result has happened, even if the run was interrupted at that moment.
+            // A returned result counts even if the run was interrupted, because the external effect has happened.
             return ending.result() == null ? ending : new Ending(ending.result(), null, RunGuard.Ended.NOT, false);
         } finally {
             renewal.cancel(false);
@@ -119,12 +119,12 @@ public final class HandlerRun {
             Map<String, String> callers = MDC.getCopyOfContextMap();
             try {
                 fillMdc(context);
-                LOG.debug("Command runs");
+                LOG.debug("Handler started");
                 result = RunningCommand.within(context, () -> {
                     Optional<String> problem = check();
                     return problem.isPresent() ? Result.rejected(problem.get()) : timed(startTimeout.get());
                 });
-                LOG.debug("Command ran: {}", result.getClass().getSimpleName());
+                LOG.debug("Handler returned: {}", result.getClass().getSimpleName());
             } catch (Throwable any) {
                 // An Error too: one row must not end the worker's thread.
                 thrown = any;
@@ -141,9 +141,9 @@ public final class HandlerRun {
         private Optional<String> check() throws PayloadUnreadable {
             Set<String> roles = handler.roles();
             if (!roles.isEmpty() && Collections.disjoint(roles, context.roles())) {
-                return Optional.of("it needs one of the roles " + String.join(", ", new TreeSet<>(roles))
-                        + ", and whoever " + (context instanceof EventContext ? "published" : "scheduled")
-                        + " it has none of them");
+                return Optional.of("the handler needs one of the roles " + String.join(", ", new TreeSet<>(roles))
+                        + ", but the user who " + (context instanceof EventContext ? "published" : "scheduled")
+                        + " the row has none of them");
             }
             return handler instanceof PayloadHandler<?> typed ? checkPayload(typed) : Optional.empty();
         }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Who runs the rows of one subscription, commands among them, and what is particular to them. Thread-safe. */
+/** Gives workers uniform access to the handlers of commands or of one subscription. Thread-safe. */
 public interface Handling {
 
     /** {@code commands}, or the name of a subscription. */
@@ -19,7 +19,7 @@ public interface Handling {
 
     Handlers handlers();
 
-    /** From the outside in. */
+    /** Returns the interceptors, outermost first. */
     List<CommandInterceptor> interceptors();
 
     Upcasters upcasters();
@@ -28,10 +28,9 @@ public interface Handling {
         return handlers().objectMapper().orElse(Payloads.DEFAULT);
     }
 
-    /** Who runs a claimed row, if anybody does. */
     Optional<CommandHandler> handlerOf(Claim claim);
 
-    /** Whether a name has a handler, in one of its versions at least. */
+    /** Returns whether at least one version of the name has a handler. */
     boolean knows(String name);
 
     /** Executors that get the rows which have no handler here. */
@@ -39,17 +38,17 @@ public interface Handling {
         return Peers.NONE;
     }
 
-    /** What its rows are called at the beginning of a line in the log. */
+    /** The subject of log messages about this channel's rows, such as "Command". */
     String noun();
 
-    /** The same row with all that a run needs, or what is to become of it because that cannot be had. */
+    /** Loads the payload if the Kafka record omitted it. */
     Whole whole(Claim claim);
 
     /**
-     * A row that can be run, or not.
+     * The result of loading a payload.
      *
-     * @param claim with everything
-     * @param missing why it cannot be run; null when it can
+     * @param claim includes the payload if loading succeeded
+     * @param missing null if loading succeeded
      */
     record Whole(Claim claim, @Nullable Missing missing) {
 
@@ -58,11 +57,11 @@ public interface Handling {
         }
     }
 
-    /** What keeps a row from being run. */
+    /** The reason why a payload could not be loaded. */
     enum Missing {
-        /** The payload is nowhere any more. */
+        /** The raw topic no longer has the payload. */
         GONE,
-        /** Whoever has the payload does not answer. */
+        /** Kafka did not respond in time. */
         OUT_OF_REACH
     }
 }

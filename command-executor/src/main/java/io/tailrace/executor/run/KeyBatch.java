@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Consecutive rows of one key that a worker processes on one connection, each in its own transaction.
  *
- * <p>Only the last commit waits for the WAL flush, which covers the earlier ones. No answer is sent and no offset advances before that. So a
- * server crash loses effects and stamp together, and the record is read again. Not thread-safe.
+ * <p>Only the last commit waits for the WAL flush, which covers the earlier ones. No reply is sent and no offset
+ * advances before that. So a server crash loses effects and stamp together, and the record is read again. Different
+ * keys are not batched, because they would wait for each other. Not thread-safe.
  */
 final class KeyBatch {
 

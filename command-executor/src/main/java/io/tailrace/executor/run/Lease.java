@@ -13,19 +13,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claim of an external handler while it runs: renewed once a third of it has passed, and tried again more often than that until it is. When it is
- * lost, or could not be renewed in time, the run is interrupted: another worker may have the row. For a run that takes no notice
- * of its timeout it is renewed no more, so that others may have the row. By a clock that only rises, and counted from
- * before the database was asked, so that it ends here no later than there. Thread-safe.
+ * Renews the lease on a command row while its external handler runs. Renewal starts after a third of the lease and is
+ * retried until it succeeds. If the lease is lost or expires, the handler is interrupted, because another worker may
+ * have the row. Renewal also stops for a handler that ignores its timeout.
+ *
+ * <p>The lease is measured on a monotonic clock from before each request, so it expires here no later than in the
+ * database. Thread-safe.
  */
 final class Lease {
 
     private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
 
-    /** The lease divided by this is what may pass before it is renewed. */
     private static final int PART = 3;
 
-    /** The lease divided by this is how often it is looked at. */
     private static final int BEATS = 12;
 
     private final DataSource pool;
@@ -54,12 +54,12 @@ final class Lease {
         return table.end(connection, row, token);
     }
 
-    /** How often {@link #renewWhenDue} is to be called. */
+    /** The interval at which to call {@link #renewWhenDue}. */
     Duration beat() {
         return length.dividedBy(BEATS);
     }
 
-    /** The run that is ended with this lease. */
+    /** Registers the run to abort when the lease is lost, and returns it. */
     synchronized RunGuard.Watched guards(RunGuard.Watched watched) {
         run = watched;
         if (over) {
@@ -68,7 +68,7 @@ final class Lease {
         return watched;
     }
 
-    /** Looks after it. Never throws. */
+    /** Renews the lease if that is due, and aborts the run if the lease is lost. Never throws. */
     void renewWhenDue() {
         if (isGivenUp()) {
             return;
@@ -83,10 +83,10 @@ final class Lease {
             if (mine) {
                 renewed(asked);
             } else {
-                giveUp("somebody else has used an attempt for it, or has changed it");
+                giveUp("another session has counted an attempt for the row or changed it");
             }
         } catch (SQLException | RuntimeException notNow) {
-            LOG.debug("The lease of an external run is not renewed yet: rowId={}", row.id(), notNow);
+            LOG.debug("Failed to renew the lease of an external run; will retry: rowId={}", row.id(), notNow);
         }
         if (System.nanoTime() - started() >= length.toNanos()) {
             giveUp("its lease could not be renewed in time");
@@ -95,7 +95,7 @@ final class Lease {
 
     private synchronized boolean isGivenUp() {
         if (run != null && run.isOutlasting()) {
-            giveUp("its handler goes on after its timeout, and its lease is renewed no more");
+            giveUp("its handler is still running after its timeout, so its lease is no longer renewed");
         }
         return over;
     }
@@ -113,7 +113,7 @@ final class Lease {
             return;
         }
         over = true;
-        LOG.warn("An external run is interrupted, another worker may have its row: rowId={} {}", row.id(), why);
+        LOG.warn("Interrupting an external run because another worker may have its row: rowId={} {}", row.id(), why);
         if (run != null) {
             run.fence();
         }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Names whose handlers lack a database privilege. Their rows wait without using an attempt, and the executor is not ready. Thread-safe. */
+/**
+ * Tracks handlers that fail for lack of a database privilege. Their rows wait without using an attempt, and the
+ * executor reports that it is not ready. Thread-safe.
+ */
 public final class MissingGrants {
 
     private static final Logger LOG = LoggerFactory.getLogger(MissingGrants.class);

@@ -6,20 +6,18 @@ import io.tailrace.executor.metric.ExecutorMetrics;
 import java.time.Duration;
 import java.util.Objects;
 
-/**
- * What the ends of runs say of their names.
- *
- * @param names who is told
- */
+/** Reports handler outcomes to the circuit breaker of their command or event name. */
 record NameHealth(Holds names) {
 
-    /** It went well. */
     void succeeded(Claim claim, boolean probe) {
         names.succeeded(claim.name(), probe);
         ran(claim, probe, true);
     }
 
-    /** What a run says of its name. A probe that finds its dependency away is held like all the others. */
+    /**
+     * Reports an unsuccessful run and returns the decision to apply. A probe whose dependency is still unavailable is
+     * paused again.
+     */
     Decision of(Decision decision, Claim claim, boolean probe) {
         String name = claim.name();
         if (!(decision instanceof Decision.Repeat)) {
@@ -40,7 +38,7 @@ record NameHealth(Holds names) {
     }
 
     private void ran(Claim claim, boolean probe, boolean well) {
-        // No probe is a row that was never stamped.
+        // A row that was never stamped cannot be a probe.
         if (!probe && claim.request().turn() > 0) {
             names.ran(claim.name(), claim.id(), well);
         }

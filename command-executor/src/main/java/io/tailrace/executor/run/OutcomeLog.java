@@ -60,7 +60,7 @@ final class OutcomeLog {
             channel.metrics().attempted(label(row.name()), wait.used());
             if (wait.used() > 0 && trail != null) {
                 LOG.info(
-                        "{} failed, it is tried again: {} attempt={} waitMs={} error={}; more: last_error of its row",
+                        "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
                         noun,
                         describe(row, stamp),
                         stamp.attempts(),

@@ -29,9 +29,9 @@ final class PayloadReader {
     }
 
     /**
-     * The version that upcasters bring a row to, for its handler.
+     * Returns the payload's version after upcasting.
      *
-     * @param stated of an event; that of a command stands in its name
+     * @param stated an event's version; empty for a command, whose version is part of its name
      */
     int version(CommandRow row, OptionalInt stated, CommandHandler handler) {
         return versionOf(row, stated) + upcasters(row, stated, handler).size();
@@ -40,19 +40,19 @@ final class PayloadReader {
     <T> T read(CommandRow row, OptionalInt stated, CommandHandler handler, Class<T> type) throws PayloadUnreadable {
         Bytes bytes = row.payload();
         if (bytes == null) {
-            throw new PayloadUnreadable(row.name() + " has no payload, its handler asks for " + type.getName());
+            throw new PayloadUnreadable(row.name() + " has no payload, but its handler expects " + type.getName());
         }
         List<Upcaster> upcasters = upcasters(row, stated, handler);
         T value;
         try {
-            // What was upcast is read from text again: from a tree, Jackson makes other types of the same values.
+            // Parse the upcast payload from text again: Jackson maps the same values to different types from a tree.
             value = mapper.readValue(upcasters.isEmpty() ? bytes.array() : upcast(bytes.array(), upcasters), type);
         } catch (IOException mismatch) {
             throw new PayloadUnreadable("the payload cannot be read as %s: %s"
                     .formatted(type.getName(), Payloads.describe(mismatch, !upcasters.isEmpty())));
         }
         if (value == null) {
-            throw new PayloadUnreadable("the payload is null, the handler asks for " + type.getName());
+            throw new PayloadUnreadable("the payload is null, but the handler expects " + type.getName());
         }
         return value;
     }
@@ -66,8 +66,8 @@ final class PayloadReader {
             try {
                 current = upcaster.upcast(current);
             } catch (RuntimeException refused) {
-                // Its message may quote the payload.
-                throw new PayloadUnreadable("version %d of %s cannot be made a version %d: %s threw %s"
+                // The exception's message is omitted because it may quote the payload.
+                throw new PayloadUnreadable("version %d of %s cannot be upcast to version %d: %s threw %s"
                         .formatted(
                                 upcaster.from(),
                                 upcaster.name(),
@@ -90,7 +90,7 @@ final class PayloadReader {
         return nameOf(row).map(name -> name.version(stated).orElse(1)).orElse(1);
     }
 
-    /** What is the name of an event could be that of a command. */
+    /** Every valid event name is also a valid command name. */
     private static Optional<RowName> nameOf(CommandRow row) {
         return RowName.command(row.name()).name();
     }

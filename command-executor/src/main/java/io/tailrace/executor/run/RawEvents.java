@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads single events from the raw topic again: of one that waited the record may have come without its payload. Opens a client for each,
- * since it is rare. Thread-safe.
+ * Loads an event's payload from the raw topic when a redelivered record omits it. This is rare, so each call opens its
+ * own consumer. Thread-safe.
  */
 public final class RawEvents {
 
@@ -35,13 +35,12 @@ public final class RawEvents {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** Shorter than any handler may take: the row is locked meanwhile. */
+    /** Kept short, because the row stays locked during the read. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
     private final KafkaConfig kafka;
     private final String topic;
 
-    /** @param topic raw events of the namespace */
     public RawEvents(KafkaConfig kafka, String topic) {
         this.kafka = kafka;
         this.topic = topic;
@@ -67,15 +66,15 @@ public final class RawEvents {
             }
             return raw.offset() < end ? new Whole(claim, Missing.OUT_OF_REACH) : new Whole(claim, Missing.GONE);
         } catch (OffsetOutOfRangeException cleaned) {
-            LOG.debug("Not kept any more: {}@{}", partition, raw.offset(), cleaned);
+            LOG.debug("Raw event is no longer retained: {}@{}", partition, raw.offset(), cleaned);
             return new Whole(claim, Missing.GONE);
         } catch (KafkaException outOfReach) {
-            LOG.debug("Cannot be read now: {}@{}", partition, raw.offset(), outOfReach);
+            LOG.debug("Failed to read raw event: {}@{}", partition, raw.offset(), outOfReach);
             return new Whole(claim, Missing.OUT_OF_REACH);
         }
     }
 
-    /** A topic that was made anew has something else there. */
+    /** Checks the event id, because a recreated topic has a different record at the same offset. */
     private static Whole found(ConsumerRecord<byte[], byte[]> record, Raw raw, Claim claim) {
         Headers headers = KafkaHeaders.from(record.headers());
         boolean isIt = record.offset() == raw.offset()

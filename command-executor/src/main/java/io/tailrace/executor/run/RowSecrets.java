@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is secret in rows: hidden in what is written down about a failure, and taken out of the row in the transaction that settles it.
+ * Masks a row's secrets in error messages, and erases them from a command in the transaction that completes it.
  * Immutable.
  */
 public final class RowSecrets {
@@ -40,7 +40,7 @@ public final class RowSecrets {
         this.refusals = refusals;
     }
 
-    /** Of commands, as the configuration says. */
+    /** Creates the instance for commands. */
     public RowSecrets(TailraceConfig config, ExecutorMetrics metrics) {
         this(
                 config.redact().secrets()::ofCommand,
@@ -49,7 +49,10 @@ public final class RowSecrets {
                 metrics::scrubRefused);
     }
 
-    /** Of events: what the inbox holds of one is no secret but for the words of an error, and the outbox is not ours to scrub. */
+    /**
+     * Creates the instance for events, which only masks errors. The inbox stores no payload, and subscriptions do not
+     * scrub the outbox.
+     */
     public static RowSecrets ofEvents(TailraceConfig config) {
         return new RowSecrets(
                 config.redact().secrets()::ofEvent,
@@ -58,12 +61,12 @@ public final class RowSecrets {
                 () -> {});
     }
 
-    /** No row has any. */
+    /** Creates an instance that treats nothing as secret. */
     public static RowSecrets none(TableNames tables) {
         return new RowSecrets(name -> SecretPaths.NONE, false, ScrubTable.ofCommands(tables), () -> {});
     }
 
-    /** Over the texts of errors of this row. */
+    /** Returns the mask for this row's error messages. */
     Veil veil(CommandRow row) {
         SecretPaths paths = secrets.apply(row.name());
         return paths.isEmpty()
@@ -71,16 +74,16 @@ public final class RowSecrets {
                 : paths.veil(row.payload(), row.contentType(), Headers.of(OwnHeaders.of(row.headersJson())));
     }
 
-    /** Whether a row of this name has secrets that are to be taken out of it when it is done. */
+    /** Returns whether finished rows of this name must be scrubbed. */
     boolean stayIn(String name) {
         return scrubs && !secrets.apply(name).isEmpty();
     }
 
     /**
-     * In the transaction of the connection; the row is done and its lock is held. A row that the database refuses to change keeps its
-     * secrets, which is said and counted: what its handler has done is not undone for that.
+     * Scrubs a finished, locked row in the current transaction. If the database rejects the update, that is logged and
+     * counted; the secrets and the handler's writes both remain.
      *
-     * @return whether that changed the row
+     * @return whether the row changed
      */
     boolean scrub(Connection connection, UUID id, String name) throws SQLException {
         if (!stayIn(name)) {
@@ -98,7 +101,7 @@ public final class RowSecrets {
             connection.rollback(before);
             refusals.run();
             LOG.error(
-                    "Secrets stay in a row that is done, the database refuses to change it: rowId={} kind=command {}",
+                    "A finished row keeps its secrets because the database rejected the update: rowId={} kind=command {}",
                     id,
                     RowRefusal.of(refused));
             return false;

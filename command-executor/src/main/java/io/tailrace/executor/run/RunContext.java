@@ -25,7 +25,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One run, as its handler sees it. For one thread: the handler's. */
+/** The context passed to a handler for one command or event. Confined to the handler's thread. */
 class RunContext implements CommandContext {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -39,10 +39,10 @@ class RunContext implements CommandContext {
 
     private @Nullable TailraceClient client;
 
-    /** What was read last: the check of the payload has read it before the handler asks for it. */
+    /** Avoids parsing the payload twice, for the payload check and for the handler. */
     private @Nullable Object read;
 
-    /** What all runs of a channel have in common. */
+    /** The settings shared by all runs of a channel. */
     record Shared(SourceConfig source, OutboxMode outboxMode, String channel, PayloadReader reader) {}
 
     static RunContext of(Claim claim, @Nullable Connection guarded, CommandHandler handler, Shared shared) {
@@ -74,8 +74,7 @@ class RunContext implements CommandContext {
     public Connection connection() {
         if (connection == null) {
             throw new IllegalStateException(
-                    ("%s is external and has no connection; what is to commit with the end of a command is for"
-                                    + " a handler that is not")
+                    ("%s is external and has no connection; use a plain CommandHandler to write in the command's transaction")
                             .formatted(handler.getClass().getName()));
         }
         return connection;
@@ -91,7 +90,7 @@ class RunContext implements CommandContext {
         return client().commands();
     }
 
-    /** Made for this run alone, so that the identity of one row can never answer for the next. */
+    /** Each run has its own client, so that one row's origin cannot leak into the next. */
     private TailraceClient client() {
         TailraceClient mine = client;
         if (mine == null) {
@@ -150,7 +149,7 @@ class RunContext implements CommandContext {
         try {
             return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
         } catch (JsonProcessingException notAnObject) {
-            // The router gives such a row up as malformed; an operator has requeued it as it is.
+            // The router rejects such a row as malformed, but an operator may replay it unchanged.
             throw new IllegalStateException("the headers of row " + id + " are not an object of strings", notAnObject);
         }
     }

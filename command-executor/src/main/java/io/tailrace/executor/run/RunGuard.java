@@ -19,14 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends runs that take too long, and all of them at a stop: interrupts the thread and cancels the statement it waits for. A handler that
- * takes no notice is ended by the limits of its transaction, five seconds later; its thread is not, and that is said. Thread-safe.
+ * Aborts handlers on timeout or shutdown by interrupting their thread and cancelling their SQL statement. If a handler
+ * ignores that, the server ends its transaction five seconds later. Its thread stays busy and is reported as stuck.
+ * Thread-safe.
  */
 public final class RunGuard implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunGuard.class);
 
-    /** A run that goes on for so long after it was ended takes no notice of it. */
+    /** A handler that is still running this long after its timeout counts as stuck. */
     private static final Duration GRACE = Duration.ofSeconds(10);
 
     private final Set<Watched> watched = ConcurrentHashMap.newKeySet();
@@ -34,56 +35,57 @@ public final class RunGuard implements AutoCloseable {
     /** Two threads, because a cancel may have to wait for the server. */
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-guard", 2);
 
-    /** Apart from the timer: what it does speaks to the database, and an alarm must not wait for that. Has no thread until there is work. */
+    /** Separate from the timer, so that a slow lease renewal cannot delay a timeout. Its threads start on demand. */
     private final ScheduledThreadPoolExecutor renewals = Daemons.timer("tailrace-executor-lease", 2);
 
     private volatile boolean stopped;
 
-    /** Why a run was ended from outside. */
+    /** The reason why a run was aborted, if it was. */
     enum Ended {
         NOT,
         TIMEOUT,
         STOP,
-        /** Another worker may have its row. */
+        /** The lease was lost, so another worker may have the row. */
         FENCED
     }
 
     /**
      * Watches the calling thread until {@link Watched#finish}.
      *
-     * @param connection whose statement is cancelled too; null without one
-     * @param row whose run it is
-     * @param name of that row
+     * @param connection the connection whose statement an abort cancels; null for an external handler
      */
     Watched watch(@Nullable Connection connection, Duration timeout, UUID row, String name) {
         Watched run = new Watched(Thread.currentThread(), connection, row, name);
         watched.add(run);
         run.alarm = timer.schedule(() -> run.end(Ended.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
-        // After it can be found: one of the two sees the other.
+        // Checked after registering the run, so that a concurrent stopAll() cannot miss it.
         if (stopped || timer.isShutdown()) {
             run.end(Ended.STOP);
         }
         return run;
     }
 
-    /** Does something beside a run, again and again, until that is cancelled. What it throws ends it. */
+    /** Repeats a lease renewal until it is cancelled or throws. */
     Future<?> beside(Duration pause, Runnable work) {
         return renewals.scheduleWithFixedDelay(work, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Runs that take no notice of their timeout, each of which has a worker. */
+    /** Returns the number of handlers that ignore their timeout. Each occupies a worker. */
     public int outlasting() {
         return runsThatOutlast().size();
     }
 
-    /** Ready, unless a run takes no notice of its timeout: as long as it does, what is behind it waits, and only a restart frees its worker. */
+    /**
+     * Ready unless a handler is stuck. A stuck handler blocks its key and its worker until it returns or the process
+     * restarts.
+     */
     public Health health() {
         List<Watched> runs = runsThatOutlast();
         return runs.isEmpty()
                 ? Health.ready()
                 : new Health(
                         Health.State.WAITING,
-                        "a run goes on after its timeout, its handler takes no notice of the interrupt: rowId=%s name=%s%s"
+                        "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
                                 .formatted(
                                         runs.get(0).row,
                                         runs.get(0).name,
@@ -94,7 +96,7 @@ public final class RunGuard implements AutoCloseable {
         return watched.stream().filter(Watched::isOutlasting).toList();
     }
 
-    /** Ends every run that is under way, and those that begin all the same. */
+    /** Aborts all current runs and any that start later. */
     public void stopAll() {
         stopped = true;
         watched.forEach(run -> run.end(Ended.STOP));
@@ -106,7 +108,7 @@ public final class RunGuard implements AutoCloseable {
         renewals.shutdownNow();
     }
 
-    /** One run. */
+    /** A running handler that can be aborted. */
     final class Watched {
 
         private final Thread thread;
@@ -116,12 +118,12 @@ public final class RunGuard implements AutoCloseable {
         private volatile @Nullable Future<?> alarm;
         private boolean over;
 
-        /** Volatile for whoever asks how it is: a cancel that hangs has the lock. Changes under it. */
-        private volatile boolean outlasting;
+        /** Written under the lock but read without it, because a hanging cancel holds the lock. */
+        private volatile boolean stuck;
 
         private Ended ended = Ended.NOT;
 
-        /** Whether somebody else interrupted the thread, and the handler did not see it. */
+        /** Whether other code interrupted the thread and the handler left the interrupt status set. */
         private boolean interruptedByOthers;
 
         private Watched(Thread thread, @Nullable Connection connection, UUID row, String name) {
@@ -131,7 +133,7 @@ public final class RunGuard implements AutoCloseable {
             this.name = OneLine.of(name);
         }
 
-        /** Another worker may have its row. */
+        /** Aborts the run because its lease is lost. */
         void fence() {
             end(Ended.FENCED);
         }
@@ -149,8 +151,8 @@ public final class RunGuard implements AutoCloseable {
                 return;
             }
             try {
-                // Inside the lock: finish() waits until the cancel has arrived, so that it cannot hit a statement of
-                // ours.
+                // Under the lock, so that finish() waits for the cancel and it cannot hit the executor's next
+                // statement.
                 connection.unwrap(PGConnection.class).cancelQuery();
             } catch (SQLException unreachable) {
                 LOG.debug("Cancel did not reach the server", unreachable);
@@ -161,21 +163,20 @@ public final class RunGuard implements AutoCloseable {
             if (over) {
                 return;
             }
-            outlasting = true;
+            stuck = true;
             LOG.warn(
-                    "A run goes on {} s after its timeout, its handler takes no notice of the interrupt; until it returns, its worker"
-                            + " and what is behind it wait: rowId={} name={}",
+                    "A handler is still running {} s after its timeout and ignores the interrupt; its worker and its key are "
+                            + "blocked until it returns: rowId={} name={}",
                     GRACE.toSeconds(),
                     row,
                     name);
         }
 
-        /** Whether it takes no notice of its timeout. */
         boolean isOutlasting() {
-            return outlasting;
+            return stuck;
         }
 
-        /** The run is over: from here on nothing interrupts this thread. Says why it ended. */
+        /** Stops watching and returns the abort reason. This run no longer interrupts the thread afterwards. */
         Ended finish() {
             watched.remove(this);
             Future<?> pending = alarm;
@@ -184,17 +185,17 @@ public final class RunGuard implements AutoCloseable {
             }
             synchronized (this) {
                 over = true;
-                if (outlasting) {
-                    outlasting = false;
-                    LOG.info("The run that went on after its timeout has returned: rowId={} name={}", row, name);
+                if (stuck) {
+                    stuck = false;
+                    LOG.info("A handler that ignored its timeout has returned: rowId={} name={}", row, name);
                 }
-                // An interrupt that the handler did not see must not be seen by what comes after it.
+                // Clear the interrupt status, so that it cannot affect the thread's next work.
                 interruptedByOthers = Thread.interrupted() && ended == Ended.NOT;
                 return ended;
             }
         }
 
-        /** After {@link #finish}: whether the thread was interrupted, and not by this guard. Then that is for whoever owns the thread. */
+        /** Valid after {@link #finish}. An interrupt from other code should be passed on to the thread's owner. */
         synchronized boolean isInterruptedByOthers() {
             return interruptedByOthers;
         }

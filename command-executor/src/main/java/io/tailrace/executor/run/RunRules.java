@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.function.DoubleSupplier;
 
 /**
- * The settings that decisions about a row depend on.
+ * The configuration, clock and randomness from which retry decisions are computed.
  *
- * @param clock for snoozes
+ * @param clock used for snoozes
  * @param jitter uniform in [0, 1)
  */
 public record RunRules(ExecutorConfig config, RowSecrets secrets, Clock clock, DoubleSupplier jitter) {

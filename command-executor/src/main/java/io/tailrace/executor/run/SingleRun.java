@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims and runs one row over a connection of the caller's, by the rules of {@link Worker}, for whoever has neither a queue nor a
- * record of it: an application right after its own commit, a test. The transaction is the caller's to begin and, unless {@link End} does, to
- * end. Immutable; thread-safe as far as each thread brings its own connection.
+ * Claims and runs one row on the caller's connection, without Kafka. The fast path and the testing module use it, and
+ * it follows the rules of {@link Worker}. The caller starts the transaction, and ends it unless the {@link End} does.
+ * Thread-safe if each thread uses its own connection.
  */
 public final class SingleRun {
 
@@ -31,35 +31,39 @@ public final class SingleRun {
 
     private final RowTable table;
     private final Handling handling;
-    private final HandlerRun run;
+    private final HandlerRun invoker;
     private final RunRules rules;
     private final End end;
 
-    /** What comes after a handler that went well and the note that its row is done; when it throws, neither has been. */
+    /** Called after the handler succeeded and the row was stamped as completed. If it throws, both are rolled back. */
     @FunctionalInterface
     public interface End {
 
-        /** Commits, or sees whether that could be done. */
+        /** Commits, or checks that a commit would succeed. */
         void accept(Connection connection) throws SQLException;
     }
 
-    public SingleRun(RowTable table, Handling handling, HandlerRun run, RunRules rules, End end) {
+    public SingleRun(RowTable table, Handling handling, HandlerRun invoker, RunRules rules, End end) {
         this.table = table;
         this.handling = handling;
-        this.run = run;
+        this.invoker = invoker;
         this.rules = rules;
         this.end = end;
     }
 
-    /** What came of it. */
+    /**
+     * The result of one claim and run.
+     *
+     * @param decision null if the handler succeeded or did not run
+     */
     public record Ran(Claim claim, @Nullable Decision decision) {
 
-        /** Its handler went well, and its row is done. */
+        /** Returns whether the handler succeeded and the row is completed. */
         public boolean isDone() {
             return claim.verdict() == Claim.Verdict.RUN && decision == null;
         }
 
-        /** What became of the row, or is to become of it; empty when it was not run, or cannot be said because the connection is lost. */
+        /** Returns the outcome, which may not be stamped yet. Empty if the row did not run or the connection was lost. */
         public Optional<Outcome> outcome() {
             if (claim.verdict() != Claim.Verdict.RUN || decision instanceof Decision.Repeat) {
                 return Optional.empty();
@@ -67,22 +71,22 @@ public final class SingleRun {
             return Optional.of(decision == null ? Outcome.COMPLETED : decision.outcome());
         }
 
-        /** Why it did not go well. Secrets of the row are hidden in it. */
+        /** Returns the error of a failed run, with the row's secrets masked. */
         public Optional<ErrorTrail> trail() {
             return Optional.ofNullable(decision).map(Decision::trail);
         }
 
-        /** Why it is dead; empty when it is not. */
+        /** Returns the dead-letter reason, or empty if the row was not given up. */
         public Optional<Reason> reason() {
             return decision instanceof Decision.Die die ? Optional.of(die.reason()) : Optional.empty();
         }
     }
 
     /**
-     * Claims a row and runs it if it is the caller's. When it did not go well, what its handler wrote is taken back, and nothing is written
-     * down yet.
+     * Claims a row and runs its handler if the claim succeeds. On failure the handler's writes are rolled back, and
+     * nothing is stamped yet.
      *
-     * @throws SQLException when it could not be claimed, or its run not begun
+     * @throws SQLException if the claim fails
      */
     public Ran run(Connection connection, ClaimRequest request) throws SQLException {
         Claim claim = table.claim(connection, request);
@@ -90,16 +94,16 @@ public final class SingleRun {
     }
 
     /**
-     * Writes down what is to become of a row that did not go well, in the same transaction.
+     * Stamps an unsuccessful run in the same transaction.
      *
-     * @return what was written; empty when there is nothing to write
+     * @return empty if there is nothing to stamp
      */
-    public Optional<Stamp> stamp(Connection connection, Ran ran) throws SQLException {
-        Claim claim = ran.claim();
-        if (ran.decision instanceof Decision.Wait wait) {
+    public Optional<Stamp> stamp(Connection connection, Ran result) throws SQLException {
+        Claim claim = result.claim();
+        if (result.decision instanceof Decision.Wait wait) {
             return table.waiting(connection, claim, wait.used(), fromNow(wait.until()), wait.lastError());
         }
-        return ran.decision instanceof Decision.Die die
+        return result.decision instanceof Decision.Die die
                 ? table.dead(
                         connection,
                         claim,
@@ -115,14 +119,14 @@ public final class SingleRun {
         if (handler.isEmpty()) {
             return missing(claim);
         }
-        Ending ending = run.call(handler.get(), connection, claim);
+        Ending ending = invoker.call(handler.get(), connection, claim);
         try {
             return ending.isSuccess()
                     ? completed(connection, claim, ending)
                     : Decisions.after(ending, takeBack(connection, ending), facts(claim));
         } finally {
             if (ending.interruptedByOthers()) {
-                // The thread is the caller's, and so is its interrupt.
+                // Restore the interrupt for the caller, who owns the thread.
                 Thread.currentThread().interrupt();
             }
         }
@@ -158,12 +162,12 @@ public final class SingleRun {
             table.takeBack(connection);
             return null;
         } catch (SQLException unusable) {
-            LOG.debug("The transaction is of no more use", unusable);
+            LOG.debug("Rollback to the savepoint failed; the transaction is unusable", unusable);
             return unusable;
         }
     }
 
-    /** The clock of the rules need not be that of the database: a time from now is the same by both. */
+    /** Converts an instant to a delay, because the local clock may differ from the database clock. */
     private Until fromNow(Until until) {
         if (until.epochMillis().isEmpty()) {
             return until;
@@ -171,11 +175,11 @@ public final class SingleRun {
         Duration ahead = Duration.between(
                 rules.clock().instant(),
                 Instant.ofEpochMilli(until.epochMillis().getAsLong()));
-        // In whole milliseconds, and rounded up: never early.
+        // Round up to whole milliseconds, so that the row is never due early.
         return Until.after(ahead.isNegative() ? Duration.ZERO : ahead.plusNanos(999_999));
     }
 
-    /** Nobody comes again for a conflict: it counts like any other failure. */
+    /** Conflicts are not retried here, so they count as ordinary failures. */
     private Decisions.Facts facts(Claim claim) {
         return rules.facts(claim, AttemptUse.MOST_CONFLICTS);
     }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the database can be worked on. While it cannot, no row is handed out, so that an outage is one wait and not a failure of
- * every row; it is asked again until it answers. Closed at first: {@link #open} or a probe opens it. Thread-safe.
+ * Pauses the workers while the source database is unusable, and probes it until it recovers. An outage therefore causes
+ * one wait instead of a failure for every row. The workers stay paused until the first check succeeds. Thread-safe.
  */
 public final class SourceGate implements AutoCloseable {
 
@@ -44,12 +44,12 @@ public final class SourceGate implements AutoCloseable {
     private final KeyQueues queues;
     private final ExecutorMetrics metrics;
     private final ScheduledThreadPoolExecutor prober;
-    private Health health = new Health(State.STARTING, "the database was not asked yet");
+    private Health health = new Health(State.STARTING, "the database has not been checked yet");
 
     /**
-     * Holds the queues.
+     * Pauses the queues immediately.
      *
-     * @param source its name, for the log
+     * @param source the source's name, for log messages
      */
     public SourceGate(String source, DataSource pool, RowTable table, KeyQueues queues, ExecutorMetrics metrics) {
         this.source = source;
@@ -62,9 +62,9 @@ public final class SourceGate implements AutoCloseable {
     }
 
     /**
-     * Asks the database for the first time. One that is down is asked again in the background.
+     * Runs the first check. An unreachable database is retried in the background.
      *
-     * @throws StartRefused when it answers and cannot be worked on as it is
+     * @throws StartRefused if the database is reachable but does not meet the executor's requirements
      */
     public void open() {
         var unused = prober.scheduleWithFixedDelay(
@@ -81,7 +81,7 @@ public final class SourceGate implements AutoCloseable {
         }
     }
 
-    /** A connection could not be had. */
+    /** Pauses the workers and starts probing after a connection failure. */
     void suspect(SQLException cause) {
         if (become(State.WAITING, describe(cause))) {
             probeAfter(FIRST_PROBE);
@@ -89,10 +89,8 @@ public final class SourceGate implements AutoCloseable {
     }
 
     /**
-     * A statement was refused, maybe not for its row's sake. Asks the database over a connection of its own: an outage shows there too, and so does
-     * what an operator has to mend. Then no row is handed out until it is over.
-     *
-     * @return whether that is so
+     * Checks on another connection whether a statement failed because of an outage or an unmet requirement. If so,
+     * pauses the workers and returns true.
      */
     boolean isDown(SQLException refusal) {
         if (!health().isReady()) {
@@ -108,7 +106,7 @@ public final class SourceGate implements AutoCloseable {
             }
             return !problems.isEmpty();
         } catch (SQLException down) {
-            // The pool only knows that it has no connection.
+            // Report the original error, because the pool's error does not name the cause.
             suspect(refusal);
             return true;
         }
@@ -125,14 +123,14 @@ public final class SourceGate implements AutoCloseable {
         }
     }
 
-    /** The pool's own error only says that it has no connection. */
+    /** Prefers the login failure, because the pool's error does not name the cause. */
     private static String describe(SQLException error) {
         Optional<ConnectFailure> login = ConnectFailure.in(error);
         String words = OneLine.whole(String.valueOf((login.isPresent() ? login.get() : error).getMessage()));
         return login.filter(ConnectFailure::needsOperator).isPresent() ? words : "the database is down: " + words;
     }
 
-    /** After a switch-over the name leads to another server, and connections that were kept to the old one. */
+    /** After a switchover the host name resolves to the new primary, but pooled connections still reach the old one. */
     private void replaceConnections() {
         HikariPoolMXBean connections = pool instanceof HikariDataSource own ? own.getHikariPoolMXBean() : null;
         if (connections != null) {
@@ -140,7 +138,6 @@ public final class SourceGate implements AutoCloseable {
         }
     }
 
-    /** What it knows. */
     public synchronized Health health() {
         return health;
     }
@@ -169,7 +166,7 @@ public final class SourceGate implements AutoCloseable {
             if (problems.isEmpty()) {
                 become(State.READY, "");
             } else {
-                // It came back as another one; somebody may yet mend it while we run.
+                // The database is back but fails a requirement. An operator can repair that without a restart.
                 become(State.WAITING, String.join("; ", problems));
                 probeAfter(SLOWEST_PROBE);
             }
@@ -189,7 +186,7 @@ public final class SourceGate implements AutoCloseable {
         prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** The one place where the state changes; false if it was that already. */
+    /** Makes every state change. Returns false if the state is unchanged. */
     private synchronized boolean become(State state, String detail) {
         boolean changes = health.state() != state;
         health = new Health(state, detail);
@@ -198,10 +195,13 @@ public final class SourceGate implements AutoCloseable {
         }
         metrics.sourceDown(state != State.READY);
         if (state == State.READY) {
-            LOG.info("Database is there, commands run: source={}", source);
+            LOG.info("Database is available; handlers can run: source={}", source);
             queues.release();
         } else {
-            LOG.warn("No command runs until the database is usable; no attempt is used: source={} {}", source, detail);
+            LOG.warn(
+                    "Handlers are paused until the database is usable; no attempt is used: source={} {}",
+                    source,
+                    detail);
             queues.hold();
         }
         return true;

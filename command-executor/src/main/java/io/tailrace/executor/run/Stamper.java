@@ -30,9 +30,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a decision to the claimed row, ends the transaction, and prepares the answer for the router.
+ * Writes an outcome to the claimed row, ends the transaction, and prepares the reply to the router.
  *
- * <p>An answer's age counts from before the commit, because the process may be suspended during the commit. Thread-safe.
+ * <p>A reply's age counts from before the commit, because the process may be suspended during the commit. Thread-safe.
  */
 final class Stamper {
 
@@ -85,7 +85,7 @@ final class Stamper {
         return true;
     }
 
-    /** Carries out any decision but {@code Run} and {@code Repeat}. */
+    /** Carries out any decision except {@link Decision.Run} and {@link Decision.Repeat}. */
     Step stamp(Connection connection, KeyBatch batch, Claim claim, Decision decision) throws SQLException {
         Task task = batch.current();
         if (decision instanceof Decision.Report) {
@@ -110,7 +110,7 @@ final class Stamper {
         return step;
     }
 
-    /** Writes the stamp of a {@code Wait}, {@code Hold} or {@code Die}, and leaves the transaction open. */
+    /** Stamps the row as waiting, paused or dead, and leaves the transaction open. */
     static Stamp write(Connection connection, RowTable table, Claim claim, Decision decision, boolean stopsKey)
             throws SQLException {
         Optional<Stamp> stamp;
@@ -187,7 +187,7 @@ final class Stamper {
         return done(task, claim);
     }
 
-    /** The row has a newer stamp, whose answer may have been lost. */
+    /** The row has a newer stamp, whose reply may have been lost. */
     private Step repeatAnswer(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
         Task task = batch.current();
         CommandRow row = claim.theRow();
@@ -273,12 +273,12 @@ final class Stamper {
         return answerLane(task, () -> Answers.done(task.record(), claim.theRow()));
     }
 
-    /** The router awaits an answer only for a row that it dispatched from a lane. */
+    /** The router awaits a reply only for a row that it dispatched from a lane. */
     private Step answerLane(Task task, Supplier<Answer> answer) {
         return task.record().released() ? answer(task, answer.get()) : Step.finished(task, task::pass);
     }
 
-    /** For an answer that never becomes outdated. */
+    /** Sends a reply that never becomes outdated. */
     private Step answer(Task task, Answer answer) {
         return Step.finished(task, () -> replies.send(task, answer));
     }
@@ -290,6 +290,6 @@ final class Stamper {
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */
     private static SQLException claimLost() {
-        return new SQLException("the claim is no longer this transaction's");
+        return new SQLException("this transaction no longer holds the claim");
     }
 }

@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The result of one claim after its transaction has ended.
+ * The result of processing one row: how its transaction ended, and which replies remain to be sent.
  *
  * @param outcome for the key's queue
- * @param answers sends answers and advances offsets; called once the commit is durable and the connection is returned
+ * @param answers sends replies and advances offsets; called once the commit is durable and the connection is returned
  */
 record Step(Work.Outcome outcome, Runnable answers, Commit commit) {
 
@@ -52,7 +52,7 @@ record Step(Work.Outcome outcome, Runnable answers, Commit commit) {
             case BUSY, FENCED -> Math.min(5 * factor, MAX_BUSY_BACKOFF.toMillis());
             // A commit becomes visible within milliseconds, unless it waits for a standby.
             case UNSEEN, EARLY -> Math.min(5 * factor, 1_000);
-            // A row may break its connection on every run.
+            // A row may break its connection on every run. It is then retried indefinitely and uses no attempt.
             case LOST, OUTAGE -> Math.min(20 * factor, 5_000);
         };
         return again(Duration.ofMillis(millis));

@@ -11,21 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows whose handlers answer again and again that something is unavailable. That uses no attempt, so it has no end of its own, and where it is one
- * row alone no breaker opens: a metric says for how long, by name, and when it is long the log says which row. As far as this process has seen
- * it: a row that has come to another one is forgotten here and counted anew there. Thread-safe.
+ * Tracks how long rows have waited for an unavailable dependency, for a metric and a warning. Such retries use no
+ * attempt and never end by themselves, and a single row does not open the circuit breaker. The time restarts when a row
+ * moves to another executor. Thread-safe.
  */
 final class Unavailability {
 
     private static final Logger LOG = LoggerFactory.getLogger(Unavailability.class);
 
-    /** From then on the log names the row. */
     static final Duration LONG = Duration.ofMinutes(15);
 
-    /** A row that has not come again so long after it was to come is somewhere else. */
+    /** A row that is overdue by this long is assumed to have moved to another executor. */
     static final Duration LOST = Duration.ofMinutes(5);
 
-    /** More are an outage, and seen by other means. */
+    /** More rows indicate an outage, which other metrics show. */
     private static final int MOST = 1_000;
 
     private final ExecutorMetrics metrics;
@@ -33,18 +32,18 @@ final class Unavailability {
     private final Map<UUID, Row> rows = new ConcurrentHashMap<>();
 
     /**
-     * @param since when it was said first
-     * @param next when it is to come again
+     * @param since the time of the first report
+     * @param next the time of the next expected retry
      */
     private record Row(String name, long since, long next, boolean told) {}
 
-    /** @param nanos a clock that only rises */
+    /** @param nanos a monotonic clock */
     Unavailability(ExecutorMetrics metrics, LongSupplier nanos) {
         this.metrics = metrics;
         this.nanos = nanos;
     }
 
-    /** A handler has said it of this row. */
+    /** Records that the row's handler reported an unavailable dependency. */
     void again(UUID id, String name, Duration wait, String because) {
         long now = nanos.getAsLong();
         rows.values().removeIf(row -> isLost(row, now));
@@ -60,7 +59,8 @@ final class Unavailability {
             boolean tell = !row.told() && now - row.since() >= LONG.toNanos();
             if (tell) {
                 LOG.warn(
-                        "A row cannot be handled and uses no attempt, what is behind it waits: rowId={} name={} minutes={} because={}",
+                        "A row keeps waiting for an unavailable dependency and blocks its key; no attempt is used: rowId={} "
+                                + "name={} minutes={} because={}",
                         id,
                         OneLine.of(name),
                         Duration.ofNanos(now - row.since()).toMinutes(),
@@ -70,12 +70,14 @@ final class Unavailability {
         });
     }
 
-    /** Something else has become of this row. */
+    /** Stops tracking a row that had any other outcome. */
     void over(UUID id) {
         Row row = rows.isEmpty() ? null : rows.remove(id);
         if (row != null && row.told()) {
             LOG.info(
-                    "A row that could not be handled has come to an end: rowId={} name={}", id, OneLine.of(row.name()));
+                    "A row no longer waits for an unavailable dependency: rowId={} name={}",
+                    id,
+                    OneLine.of(row.name()));
         }
     }
 

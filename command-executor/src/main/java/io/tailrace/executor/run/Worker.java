@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the due rows of a key: claims each, runs its handler, decides, stamps, and answers after the commit.
+ * Processes the due rows of a key: claims each, runs its handler, writes the outcome, and replies to the router.
  *
- * <p>After any exception the transaction is rolled back or in doubt. The row is then claimed again, and the claim finds its state.
- * Thread-safe.
+ * <p>After any exception the transaction is rolled back or in doubt. The row is then claimed again, and the claim finds
+ * its state. Thread-safe.
  */
 public final class Worker implements Work {
 
@@ -73,7 +73,7 @@ public final class Worker implements Work {
             try {
                 batch.add(process(connection, batch));
             } catch (SQLException error) {
-                // The rows before this one are still answered.
+                // Replies for the earlier rows are still sent.
                 connection.rollback();
                 batch.add(backOff(batch.current(), error));
             }

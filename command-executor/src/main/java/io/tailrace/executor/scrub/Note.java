@@ -15,15 +15,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Word that a row with secrets is done.
+ * A request to erase the secrets of a finished row, decoded from a {@code done} record in Kafka.
  *
- * @param partition where it was read
- * @param offset where it was read
- * @param saidAt milliseconds since 1970
- * @param isCommand whether the row is one
- * @param row that is done
- * @param paths of its secrets
- * @param xid of the transaction that may not be visible yet; empty if that is known to be over
+ * @param saidAt the record's timestamp, in epoch milliseconds
+ * @param xid a transaction that may not be visible yet; empty if it is known to have ended
  */
 record Note(
         TopicPartition partition,
@@ -34,7 +29,7 @@ record Note(
         SecretPaths paths,
         OptionalLong xid) {
 
-    /** Reads one; empty when it is no such word, of a row of another source, or of one without secrets. */
+    /** Returns empty unless the record is a {@code done} record for a row of this source that has secrets. */
     static Optional<Note> of(ConsumerRecord<byte[], byte[]> record, String source, Secrets secrets) {
         Headers headers = KafkaHeaders.from(record.headers());
         boolean isOurs = headers.kind().filter(Kind.DONE::equals).isPresent()
@@ -43,7 +38,7 @@ record Note(
             return Optional.empty();
         }
         String name = headers.text(HeaderName.CE_TYPE).orElse("");
-        // What is said of a command names its turn; what speaks of an event has none.
+        // Only records about commands carry a revision.
         boolean isCommand = headers.number(HeaderName.TURN).isPresent();
         SecretPaths paths = isCommand ? secrets.ofCommand(name) : secrets.ofEvent(name);
         if (paths.isEmpty()) {

@@ -15,13 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the secrets out of the rows of some notes: of all in one transaction, and if one of them is in the way of that, of each in its own.
+ * Erases secrets from a batch of rows in one transaction, and falls back to one transaction per row on error. Not
+ * thread-safe.
  *
  * <table>
- *   <caption>what may come of a row, by the kind of its error ({@link SqlStates})</caption>
- *   <tr><td>conflict, time-out</td><td>another session has the row, or took too long: it is come back to, and others go first</td></tr>
- *   <tr><td>passing, for an operator</td><td>the same; if all rows meet it, the database is away, or not as it should be</td></tr>
- *   <tr><td>the row's own</td><td>the database will not have it so, as a trigger or a constraint demands: said and counted, and passed</td></tr>
+ * <caption>Handling of a row's error, by its {@link SqlStates} kind</caption>
+ * <tr><td>Conflict or timeout</td><td>Retried later, while other rows proceed</td></tr>
+ * <tr><td>Transient, or needs an operator</td><td>Retried later; thrown if the whole batch fails</td></tr>
+ * <tr><td>Rejected by a trigger or constraint</td><td>Logged, counted and skipped, so that it cannot block other
+ * rows</td></tr>
  * </table>
  */
 final class NotedRows {
@@ -33,7 +35,7 @@ final class NotedRows {
     private final ScrubTable commands;
     private final ExecutorMetrics metrics;
 
-    /** Whether it was said that some rows are kept for later for a reason that is none of theirs. */
+    /** Whether the current database problem has been logged. */
     private boolean told;
 
     NotedRows(DataSource pool, TableNames tables, ExecutorMetrics metrics) {
@@ -44,10 +46,10 @@ final class NotedRows {
     }
 
     /**
-     * Scrubs them, and commits.
+     * Scrubs the rows and commits.
      *
-     * @return those that are to be come back to
-     * @throws SQLException when the database is away, or refuses all of them for a reason that is none of theirs
+     * @return the requests to retry later
+     * @throws SQLException if the database is down, or all rows fail because of a database problem
      */
     List<Note> scrub(List<Note> notes) throws SQLException {
         if (notes.isEmpty()) {
@@ -57,7 +59,7 @@ final class NotedRows {
             try {
                 return together(connection, notes);
             } catch (SQLException error) {
-                LOG.debug("One by one: {}", RowRefusal.of(error));
+                LOG.debug("Batch scrub failed; retrying row by row: {}", RowRefusal.of(error));
                 // Throws when the connection is lost.
                 connection.rollback();
                 return oneByOne(connection, notes);
@@ -89,7 +91,7 @@ final class NotedRows {
         }
         if (notTheirs != null && !told) {
             LOG.warn(
-                    "Secrets stay for now in rows that are done, each is tried until the database lets it be changed: {} of {} rows, {}",
+                    "Failed to scrub secrets from {} of {} finished rows; will retry: {}",
                     later.size(),
                     notes.size(),
                     RowRefusal.of(notTheirs));
@@ -98,7 +100,7 @@ final class NotedRows {
         return later;
     }
 
-    /** In one transaction, with its commit: a deferred constraint speaks only there. */
+    /** Includes the commit, because a deferred constraint may fail only there. */
     private List<Note> together(Connection connection, List<Note> notes) throws SQLException {
         List<Note> later = new ArrayList<>();
         int scrubbed = 0;
@@ -109,7 +111,7 @@ final class NotedRows {
                 scrubbed++;
             } else if (note.xid().isPresent()
                     && table.isUnseen(connection, note.row().id(), note.xid().getAsLong())) {
-                // Decoded before it is visible: it waits for a standby.
+                // The commit was decoded but is not visible yet, because it waits for a standby.
                 later.add(note);
             }
         }
@@ -118,11 +120,11 @@ final class NotedRows {
         return later;
     }
 
-    /** One line for each: nobody comes back to this row. */
+    /** Logs every rejected row, because it is never retried. */
     private void refused(Note note, SQLException error) {
         metrics.scrubRefused();
         LOG.error(
-                "Secrets stay in a row that is done, the database refuses to change it: {} {}",
+                "A finished row keeps its secrets because the database rejected the update: {} {}",
                 note,
                 RowRefusal.of(error));
     }

@@ -36,13 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads which rows of one source are done and takes their secrets out of them. The offset passes a note when its row is scrubbed and
- * committed, or cannot be; a crash in between scrubs it once more, which changes nothing. A database or broker that is down is waited for. A
- * row that somebody else holds, or that is not visible yet, is come back to, and those behind it are scrubbed meanwhile: the offset of
- * its partition stays before it.
+ * Consumes {@code done} records from Kafka and erases the secrets of the finished rows in the database.
  *
- * <p>It has one thread of its own and is in the way of nobody: when it cannot go on, rows are delivered and run as ever, and the lag that
- * it tells grows.
+ * <p>An offset is committed after its row is scrubbed or permanently rejected. A crash in between repeats the scrub,
+ * which is idempotent. A locked or not yet visible row is retried while later rows proceed, and the committed offset
+ * stays before it.
+ *
+ * <p>The scrubber has its own thread and waits out database and broker outages. Its failures only raise the lag metric
+ * and do not delay deliveries or handlers.
  */
 public final class Scrubber implements AutoCloseable {
 
@@ -54,10 +55,10 @@ public final class Scrubber implements AutoCloseable {
 
     private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
 
-    /** Each of a poll may wait for a lock, and all of them for the patience of the group. */
+    /** Every row of a poll may wait for a lock, and the total must stay below {@code max.poll.interval.ms}. */
     private static final int MOST_ROWS = 200;
 
-    /** As many are come back to; then no more are read. */
+    /** Consumption pauses while this many rows await a retry. */
     private static final int MOST_HELD = 500;
 
     private static final long NOTHING = 0;
@@ -72,15 +73,10 @@ public final class Scrubber implements AutoCloseable {
     private boolean isBegun;
     private boolean told;
 
-    /** Milliseconds since 1970: since when secrets stand in rows that are done; {@link #NOTHING} when they do not. */
+    /** The epoch milliseconds of the oldest pending scrub, or {@link #NOTHING}. */
     private volatile long behindSince;
 
-    /**
-     * Begins nothing yet.
-     *
-     * @param config with one source
-     * @param clock against which the age of notes is told
-     */
+    /** @param config a configuration with exactly one source */
     public Scrubber(TailraceConfig config, DataSource pool, ExecutorMetrics metrics, InstantSource clock) {
         this.config = config;
         this.rows = new NotedRows(pool, config.source().tables(), metrics);
@@ -90,7 +86,6 @@ public final class Scrubber implements AutoCloseable {
         this.thread.setDaemon(true);
     }
 
-    /** Begins to listen. */
     public void start() {
         metrics.scrubs(this::lagSeconds);
         thread.start();
@@ -125,7 +120,7 @@ public final class Scrubber implements AutoCloseable {
             } catch (StartRefused | InvalidOffsetException gone) {
                 isBehind(clock.millis());
                 LOG.error(
-                        "Secrets stay in rows that are done, until you correct this and restart the executor: source={} {}",
+                        "Scrubbing has stopped; finished rows keep their secrets until you correct this and restart the executor: source={} {}",
                         config.source().name(),
                         gone.getMessage());
                 return;
@@ -136,7 +131,7 @@ public final class Scrubber implements AutoCloseable {
             } catch (RuntimeException bug) {
                 isBehind(clock.millis());
                 LOG.error(
-                        "Bug in the scrub of rows, it begins anew: source={}",
+                        "Unexpected error while scrubbing; restarting the scrubber: source={}",
                         config.source().name(),
                         bug);
                 pause();
@@ -180,11 +175,11 @@ public final class Scrubber implements AutoCloseable {
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
 
-                // Also those of which only markers of transactions were read: an offset before one is out of range when
-                // retention deletes it.
+                // Includes partitions that returned only transaction markers. An offset left before a marker falls out
+                // of range when retention deletes the marker.
                 Set<TopicPartition> passed = new HashSet<>(records.nextOffsets().keySet());
                 List<Note> kept = new ArrayList<>(held);
-                // What another member of the group has now it reads anew.
+                // The new owner of a revoked partition reads its requests again.
                 kept.removeIf(note -> !consumer.assignment().contains(note.partition()));
                 if (!kept.isEmpty() && clock.millis() - triedAt >= BEFORE_NEXT_TRY.toMillis()) {
                     kept.forEach(note -> passed.add(note.partition()));
@@ -209,7 +204,7 @@ public final class Scrubber implements AutoCloseable {
         return notes;
     }
 
-    /** Up to the first that is held. */
+    /** Commits each partition up to its first deferred request. */
     private void pass(KafkaConsumer<?, ?> consumer, Set<TopicPartition> partitions, List<Note> held) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         for (TopicPartition partition : partitions) {
@@ -229,7 +224,7 @@ public final class Scrubber implements AutoCloseable {
         }
     }
 
-    /** What another member of the group has is that one's to tell. */
+    /** Considers only assigned partitions; other members report their own lag. */
     private static boolean isCaughtUp(KafkaConsumer<?, ?> consumer) {
         return !consumer.assignment().isEmpty()
                 && consumer.assignment().stream()
@@ -248,9 +243,9 @@ public final class Scrubber implements AutoCloseable {
         if (!told) {
             told = true;
             LOG.warn(
-                    "Rows that are done are scrubbed later, it is tried until it works: source={} {}",
+                    "Failed to scrub finished rows; will retry: source={} {}",
                     config.source().name(),
-                    // What a trigger says may quote the row.
+                    // A trigger's error message may quote the row.
                     outage instanceof SQLException refused
                             ? RowRefusal.of(refused)
                             : outage + KafkaErrors.advice(outage));

@@ -1,7 +1,6 @@
 /**
- * The last step of a row with secrets: once it is delivered or discarded, nobody needs them any more, and they are taken out of the row
- * itself. The router and operators say so through the retry topics ({@code kind: done}); an executor listens, because it has the
- * connection to the row.
+ * Erases secrets from rows after they are delivered or discarded. The router and operators report such rows with {@code
+ * done} records on the retry topics. The executor consumes these records because it has the database connection.
  */
 @NullMarked
 package io.tailrace.executor.scrub;

@@ -76,7 +76,7 @@ class HandlersTest {
         assertThatThrownBy(() -> Handlers.of(new Named(Set.of("ship.v3")), upToThree))
                 .hasMessageContaining("'ship.v3'");
         assertThatThrownBy(() -> Handlers.of(Ranged.of("ship.v2", Versions.upTo(2))))
-                .hasMessageContaining("take the version from the name");
+                .hasMessageContaining("remove the version from the name");
         Upcaster one = Upcaster.of("ship", 1, payload -> payload);
         assertThatThrownBy(() -> Handlers.builder().add(one).add(Upcaster.of("ship", 1, payload -> payload)))
                 .hasMessageContaining("version 1 of 'ship'");
@@ -122,7 +122,7 @@ class HandlersTest {
         assertThatThrownBy(() -> more.add(new OfEvents("sales.order", Optional.of(Versions.between(2, 3)))))
                 .hasMessageContaining("handle 'sales.order' for subscription billing");
         assertThatThrownBy(() -> more.add(new OfEvents("sales.order.v2", Optional.of(Versions.upTo(2)))))
-                .hasMessageContaining("take the version from the pattern");
+                .hasMessageContaining("remove the version from the pattern");
         assertThatThrownBy(() -> more.add(Upcaster.ofEvent("order", 1, payload -> payload)))
                 .hasMessageContaining("'order'");
     }

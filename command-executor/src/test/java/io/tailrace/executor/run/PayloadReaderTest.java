@@ -234,7 +234,7 @@ class PayloadReaderTest {
         Handlers upcasting = Handlers.builder().add(TO_3).build();
         assertThatThrownBy(() -> read(upcasting, "ship.v2", "\"s3cret\"", new Ship(Optional.empty()), Shipment.class))
                 .isInstanceOf(PayloadUnreadable.class)
-                .hasMessageContaining("version 2 of ship cannot be made a version 3")
+                .hasMessageContaining("version 2 of ship cannot be upcast to version 3")
                 .hasMessageContaining("ClassCastException")
                 .hasMessageNotContaining("s3cret");
     }
