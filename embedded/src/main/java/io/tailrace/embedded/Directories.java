@@ -23,7 +23,7 @@ public final class Directories {
 
     private Directories() {}
 
-    static Path temporary(String prefix) {
+    public static Path temporary(String prefix) {
         try {
             return Files.createTempDirectory(prefix);
         } catch (IOException e) {

@@ -6,7 +6,6 @@ import java.io.PrintStream;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Properties;
@@ -28,40 +27,26 @@ import org.slf4j.LoggerFactory;
 /**
  * A real Kafka broker in this JVM, one node that is broker and controller in KRaft mode, on the loopback address. Topics are
  * never made by being used.
- *
- * <p>With a data directory of the caller's the data outlive {@link #close}; without one they are removed. Thread-safe;
- * {@link #stop} and {@link #close} may be called in any state and more than once.
  */
-public final class EmbeddedBroker implements AutoCloseable {
+public final class EmbeddedBroker extends EmbeddedServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedBroker.class);
     private static final int NODE = 1;
     private static final int JOINING_NODE = 2;
     private static final String CLIENT_LISTENER = "PLAINTEXT";
     private static final String CONTROLLER_LISTENER = "CONTROLLER";
-    private static final int FREE_PORT_TRIES = 5;
     private static final int START_SECONDS = 60;
     private static final int STOP_SECONDS = 15;
 
-    private final Path data;
-    private final boolean temporary;
-    private final Map<String, String> settings;
-    private final Thread exitHook = new Thread(this::close, "tailrace-broker-exit");
     private final int advertisedPort;
     /** The one that has the controller; null where this one has it. */
     private final @Nullable EmbeddedBroker first;
 
-    private int port;
     private int controllerPort;
     private @Nullable KafkaRaftServer server;
-    private boolean closed;
 
     private EmbeddedBroker(Builder builder) {
-        this.temporary = builder.dataDirectory == null;
-        this.data = builder.dataDirectory == null
-                ? Directories.temporary("tailrace-broker-")
-                : Directories.create(builder.dataDirectory);
-        this.settings = Map.copyOf(builder.settings);
+        super("Kafka", "tailrace-broker-", builder);
         this.advertisedPort = builder.advertisedPort;
         this.first = builder.first;
     }
@@ -72,13 +57,9 @@ public final class EmbeddedBroker implements AutoCloseable {
     }
 
     /** Not thread-safe. */
-    public static final class Builder {
-        private @Nullable Path dataDirectory;
-        private int port;
+    public static final class Builder extends Options<Builder> {
         private int advertisedPort;
         private @Nullable EmbeddedBroker first;
-        private boolean stopOnExit = true;
-        private final Map<String, String> settings = new LinkedHashMap<>();
 
         private Builder() {
             settings.put("auto.create.topics.enable", "false");
@@ -106,15 +87,8 @@ public final class EmbeddedBroker implements AutoCloseable {
             settings.put("background.threads", "2");
         }
 
-        /** Keeps the data there; it may hold those of an earlier run. */
-        public Builder dataDirectory(Path directory) {
-            this.dataDirectory = directory;
-            return this;
-        }
-
-        /** A TCP port for clients; 0 takes a free one. */
-        public Builder port(int value) {
-            this.port = value;
+        @Override
+        Builder self() {
             return this;
         }
 
@@ -136,34 +110,12 @@ public final class EmbeddedBroker implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Whether the exit of the JVM stops the broker. A caller with a shutdown hook of its own switches this off and closes
-         * in its own order: hooks run side by side.
-         */
-        public Builder stopOnExit(boolean value) {
-            this.stopOnExit = value;
-            return this;
-        }
-
         /** @throws EmbeddedStartException if the port or the data are in use, or the broker does not come up */
         public EmbeddedBroker start() {
             EmbeddedBroker broker = new EmbeddedBroker(this);
-            try {
-                broker.startFirst(port);
-            } catch (RuntimeException | Error e) {
-                broker.close();
-                throw e;
-            }
-            if (stopOnExit) {
-                Runtime.getRuntime().addShutdownHook(broker.exitHook);
-            }
+            broker.open();
             return broker;
         }
-    }
-
-    /** The port for clients, the same through every restart. */
-    public synchronized int port() {
-        return port;
     }
 
     /** What clients call {@code bootstrap.servers}. */
@@ -171,17 +123,13 @@ public final class EmbeddedBroker implements AutoCloseable {
         return "127.0.0.1:" + port();
     }
 
-    /** Where the data are. */
-    public Path dataDirectory() {
-        return data;
-    }
-
-    /** Whether the broker was started and not stopped since. */
+    @Override
     public synchronized boolean isRunning() {
         return server != null;
     }
 
     /** Stops in order. A broker that has not stopped within 15 s is left behind: its quorum client has been seen to spin for ever. */
+    @Override
     public synchronized void stop() {
         KafkaRaftServer stopping = server;
         if (stopping == null) {
@@ -208,62 +156,9 @@ public final class EmbeddedBroker implements AutoCloseable {
         }
     }
 
-    /** Starts again after a stop, on the same port and data. */
-    public synchronized void start() {
-        if (closed) {
-            throw new IllegalStateException("This broker is closed; make another one on its data directory");
-        }
-        if (server == null) {
-            startServer();
-        }
-    }
-
-    /** Stops and starts again. */
-    public synchronized void restart() {
-        stop();
-        start();
-    }
-
     @Override
-    public synchronized void close() {
-        if (closed) {
-            return;
-        }
-        closed = true;
-        stop();
-        if (temporary) {
-            Directories.delete(data);
-        }
-        try {
-            Runtime.getRuntime().removeShutdownHook(exitHook);
-        } catch (IllegalStateException exiting) {
-            LOG.debug("Closed while the JVM exits");
-        }
-    }
+    void startServer() {
 
-    private synchronized void startFirst(int wantedPort) {
-        if (wantedPort != 0) {
-            port = wantedPort;
-            startServer();
-            return;
-        }
-        for (int attempt = 1; ; attempt++) {
-            port = LocalPorts.free();
-            try {
-                startServer();
-                return;
-            } catch (EmbeddedStartException e) {
-                // Only a port that somebody took between the look and the bind is worth another try.
-                if (attempt == FREE_PORT_TRIES || !LocalPorts.wasTaken(port, e)) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private void startServer() {
-        LocalPorts.requireFree(port, "Kafka");
-        format();
         try {
             controllerPort = first == null ? LocalPorts.free() : first.controllerPort;
             server = startWithoutExit(new KafkaConfig(configuration(), false));
@@ -350,7 +245,8 @@ public final class EmbeddedBroker implements AutoCloseable {
         return all;
     }
 
-    private void format() {
+    @Override
+    void prepareData() {
         if (Files.exists(data.resolve("meta.properties"))) {
             return;
         }

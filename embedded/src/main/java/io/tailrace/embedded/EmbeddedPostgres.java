@@ -9,10 +9,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,36 +17,23 @@ import org.slf4j.LoggerFactory;
  * A real PostgreSQL on the loopback address, set up for logical decoding and as durable as a production server: a commit is
  * on disk when it returns, so that killing this server or its clients proves something.
  *
- * <p>The superuser is {@code postgres}, without a password. With a data directory of the caller's the data outlives
- * {@link #close}; without one they are removed. Thread-safe; {@link #stop}, {@link #stopImmediate} and {@link #close} may be
- * called in any state and more than once.
+ * <p>The superuser is {@code postgres}, without a password. Thread-safe.
  */
-public final class EmbeddedPostgres implements AutoCloseable {
+public final class EmbeddedPostgres extends EmbeddedServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedPostgres.class);
     private static final String SUPERUSER = "postgres";
     private static final int START_SECONDS = 60;
     private static final int FAST_STOP_SECONDS = 8;
-    private static final int FREE_PORT_TRIES = 5;
 
     private final String version;
     private final Path programs;
-    private final Path data;
-    private final boolean temporary;
-    private final Map<String, String> settings;
-    private final Thread exitHook = new Thread(this::closeOnExit, "tailrace-postgres-exit");
-    private int port;
     private boolean running;
-    private boolean closed;
 
-    private EmbeddedPostgres(Builder builder) {
-        this.temporary = builder.dataDirectory == null;
+    private EmbeddedPostgres(Builder builder, Path programs) {
+        super("PostgreSQL", "tailrace-postgres-", builder);
         this.version = builder.version;
-        this.programs = PostgresBinaries.directory(version, builder.archives);
-        this.data = builder.dataDirectory == null
-                ? Directories.temporary("tailrace-postgres-")
-                : Directories.create(builder.dataDirectory);
-        this.settings = Map.copyOf(builder.settings);
+        this.programs = programs;
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -58,13 +42,9 @@ public final class EmbeddedPostgres implements AutoCloseable {
     }
 
     /** Not thread-safe. */
-    public static final class Builder {
-        private @Nullable Path dataDirectory;
-        private int port;
-        private boolean stopOnExit = true;
+    public static final class Builder extends Options<Builder> {
         private String version = PostgresBinaries.version();
         private ClassLoader archives = PostgresBinaries.class.getClassLoader();
-        private final Map<String, String> settings = new LinkedHashMap<>();
 
         private Builder() {
             settings.put("wal_level", "logical");
@@ -78,9 +58,8 @@ public final class EmbeddedPostgres implements AutoCloseable {
             settings.put("timezone", "UTC");
         }
 
-        /** Keeps the data there; it may hold those of an earlier run with the same major version. */
-        public Builder dataDirectory(Path directory) {
-            this.dataDirectory = directory;
+        @Override
+        Builder self() {
             return this;
         }
 
@@ -88,12 +67,6 @@ public final class EmbeddedPostgres implements AutoCloseable {
         public Builder version(String value, ClassLoader binaries) {
             this.version = value;
             this.archives = binaries;
-            return this;
-        }
-
-        /** A TCP port; 0 takes a free one. */
-        public Builder port(int value) {
-            this.port = value;
             return this;
         }
 
@@ -106,40 +79,12 @@ public final class EmbeddedPostgres implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Whether the exit of the JVM stops the server. A caller with a shutdown hook of its own switches this off and closes
-         * in its own order: hooks run side by side.
-         */
-        public Builder stopOnExit(boolean value) {
-            this.stopOnExit = value;
-            return this;
-        }
-
         /** @throws EmbeddedStartException if the port is taken, the data are another version's, or the server does not come up */
         public EmbeddedPostgres start() {
-            EmbeddedPostgres postgres = new EmbeddedPostgres(this);
-            try {
-                postgres.prepareData();
-                postgres.startFirst(port);
-            } catch (RuntimeException | Error e) {
-                postgres.close();
-                throw e;
-            }
-            if (stopOnExit) {
-                Runtime.getRuntime().addShutdownHook(postgres.exitHook);
-            }
+            EmbeddedPostgres postgres = new EmbeddedPostgres(this, PostgresBinaries.directory(version, archives));
+            postgres.open();
             return postgres;
         }
-    }
-
-    /** The port, the same through every restart. */
-    public synchronized int port() {
-        return port;
-    }
-
-    /** Where the data are. */
-    public Path dataDirectory() {
-        return data;
     }
 
     /** JDBC URL of a database, as superuser. */
@@ -173,12 +118,13 @@ public final class EmbeddedPostgres implements AutoCloseable {
         }
     }
 
-    /** Whether the server was started and not stopped since. */
+    @Override
     public synchronized boolean isRunning() {
         return running;
     }
 
     /** Stops in order: sessions are ended, all is written. A session that does not end in 8 s is cut off. */
+    @Override
     public synchronized void stop() {
         if (running) {
             halt();
@@ -194,45 +140,8 @@ public final class EmbeddedPostgres implements AutoCloseable {
         }
     }
 
-    /** Starts again after a stop, on the same port and data. */
-    public synchronized void start() {
-        if (closed) {
-            throw new IllegalStateException("This PostgreSQL is closed; make another one on its data directory");
-        }
-        if (!running) {
-            LocalPorts.requireFree(port, "PostgreSQL");
-            startServer();
-        }
-    }
-
-    /** Stops in order and starts again. */
-    public synchronized void restart() {
-        stop();
-        start();
-    }
-
     @Override
-    public synchronized void close() {
-        if (closed) {
-            return;
-        }
-        closed = true;
-        stop();
-        if (temporary) {
-            Directories.delete(data);
-        }
-        try {
-            Runtime.getRuntime().removeShutdownHook(exitHook);
-        } catch (IllegalStateException exiting) {
-            LOG.debug("Closed while the JVM exits");
-        }
-    }
-
-    private void closeOnExit() {
-        close();
-    }
-
-    private void prepareData() {
+    void prepareData() {
         Path versionFile = data.resolve("PG_VERSION");
         if (!Files.exists(versionFile)) {
             initialise();
@@ -272,28 +181,8 @@ public final class EmbeddedPostgres implements AutoCloseable {
         }
     }
 
-    private synchronized void startFirst(int wantedPort) {
-        if (wantedPort != 0) {
-            port = wantedPort;
-            LocalPorts.requireFree(port, "PostgreSQL");
-            startServer();
-            return;
-        }
-        for (int attempt = 1; ; attempt++) {
-            port = LocalPorts.free();
-            try {
-                startServer();
-                return;
-            } catch (EmbeddedStartException e) {
-                // Only a port that somebody took between the look and the bind is worth another try.
-                if (attempt == FREE_PORT_TRIES || !LocalPorts.wasTaken(port, e)) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private void startServer() {
+    @Override
+    void startServer() {
         List<String> options =
                 new ArrayList<>(List.of("-p " + port, "-c listen_addresses=127.0.0.1", "-c unix_socket_directories="));
         settings.forEach((name, value) -> options.add("-c " + name + "=" + value.replace(" ", "\\ ")));

@@ -1,75 +1,101 @@
 package io.tailrace.proof;
 
-import io.tailrace.proof.count.Counts;
-import java.util.Collection;
-import java.util.EnumMap;
+import io.tailrace.proof.history.Examples;
+import io.tailrace.proof.history.Findings;
+import io.tailrace.proof.load.EnumCounts;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.Locale;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * What a run has shown.
- *
- * @param settings of the run
- * @param killsByPoint how often it happened where
- * @param counts rows in the tables against records in the topics
- * @param wrote what the writers did, by name
- * @param restarts how often an engine halted itself and was started again
- * @param postgres version of the server
- * @param elapsedSeconds wall clock
+ * The result of a proof: figures in print order, violations and gaps. A gap is a situation that never occurred, so that the run proves
+ * nothing about it. Not thread-safe.
  */
-public record Verdict(
-        ProofSettings settings,
-        Map<KillPoint, Integer> killsByPoint,
-        Counts counts,
-        Map<String, Long> wrote,
-        int restarts,
-        String postgres,
-        double elapsedSeconds) {
+public final class Verdict {
 
-    static Map<KillPoint, Integer> byPoint(Collection<KillPoint> points) {
-        Map<KillPoint, Integer> count = new EnumMap<>(KillPoint.class);
-        for (KillPoint point : KillPoint.values()) {
-            count.put(point, 0);
+    private final Map<String, Object> json = new LinkedHashMap<>();
+    private final List<String> examples = new ArrayList<>();
+    private final List<String> gaps = new ArrayList<>();
+    private final Map<String, Long> killsByPoint;
+    private boolean clean = true;
+
+    public Verdict(long seed, EnumCounts<?> kills) {
+        killsByPoint = kills.byKey();
+        put("seed", seed);
+        put("kills", kills.total());
+        put("killsByPoint", killsByPoint);
+    }
+
+    public void put(String key, Object value) {
+        json.put(key, value);
+    }
+
+    /** Adds a count that must be zero. */
+    public void violations(String key, long count) {
+        put(key, count);
+        clean &= count == 0;
+    }
+
+    /** Adds the counts of missing, duplicated and reordered rows, with their examples. */
+    public void violations(Findings found) {
+        violations("missing", found.missing());
+        violations("duplicated", found.duplicated());
+        violations("orderViolations", found.orderViolations());
+        examples(found.examples());
+    }
+
+    /** Adds the attempts, by row id, that rows used without a failure of their own. */
+    public void attemptsBurned(Map<String, Integer> burned) {
+        violations("attemptsBurnedByOutage", burned.values().stream().reduce(0, Integer::sum));
+        burned.entrySet().stream()
+                .limit(Examples.LIMIT)
+                .forEach(row -> examples.add("attempts burned: %d of %s".formatted(row.getValue(), row.getKey())));
+    }
+
+    public void examples(List<String> more) {
+        examples.addAll(more);
+    }
+
+    /** Adds a count that leaves a gap if it is zero. */
+    public void expect(String key, long count, String gap) {
+        put(key, count);
+        if (count == 0) {
+            gap(gap);
         }
-        points.forEach(point -> count.merge(point, 1, Integer::sum));
-        return count;
     }
 
-    /** Nothing missing, doubled, made up or out of order. */
-    public boolean isClean() {
-        return counts.isClean();
+    /** Adds a gap for each kill point that was never hit. */
+    public void expectEveryPoint(String prefix) {
+        killsByPoint.forEach((point, count) -> {
+            if (count == 0) {
+                gap("%s at %s: nothing is proved of it. More kills hit it.".formatted(prefix, point));
+            }
+        });
     }
 
-    /** As it is printed, in that order. */
+    public void gap(String text) {
+        gaps.add(text);
+    }
+
     public Map<String, Object> json() {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("seed", settings.seed());
-        json.put(
-                "kills",
-                killsByPoint.values().stream().mapToInt(Integer::intValue).sum());
-        Map<String, Integer> points = new LinkedHashMap<>();
-        killsByPoint.forEach((point, count) -> points.put(point.key(), count));
-        json.put("killsByPoint", points);
-        json.put("rowsCommitted", counts.committed());
-        json.put("rowsRead", counts.read());
-        json.put("missing", counts.missing());
-        json.put("duplicated", counts.duplicated());
-        json.put("orderViolations", counts.orderViolations());
-        json.put("phantoms", counts.phantoms());
-        json.put(
-                "fault", settings.acts().stream().map(act -> lower(act.fault())).collect(Collectors.joining("+")));
-        json.put("resume", lower(settings.resume()));
-        json.put("workload", lower(settings.workload()));
-        json.put("wrote", wrote);
-        json.put("engineHalts", restarts);
-        json.put("postgres", postgres);
-        json.put("elapsedSeconds", elapsedSeconds);
-        return json;
+        return Collections.unmodifiableMap(json);
     }
 
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
+    /** Whether there is no violation. */
+    public boolean isClean() {
+        return clean;
+    }
+
+    /** Whether there is neither a violation nor a gap. */
+    public boolean isProved() {
+        return clean && gaps.isEmpty();
+    }
+
+    /** Examples of violations, then all gaps. */
+    public List<String> findings() {
+        return Stream.concat(examples.stream(), gaps.stream()).toList();
     }
 }

@@ -1,9 +1,9 @@
 /**
- * For sceptics: the engine is killed on purpose, again and again, at the moments at which a crash could lose or double a row, under
- * writers whose transactions overlap; then every row in the tables is counted against every record in the topics.
+ * Crash tests for users to run: a part is killed at the moments where a crash could lose, duplicate or reorder a row. Then the tables are
+ * compared with the topics. PostgreSQL with {@code fsync}, the broker, the processes and the signals are real.
  *
- * <p>{@link io.tailrace.proof.EngineProof} runs it. Writers are in {@code load}, what runs in a JVM of its own in {@code child}, the
- * counting in {@code count}; {@code router} and {@code commands} prove what comes after it. Everything is real: PostgreSQL with {@code fsync}, a Kafka broker, processes and signals.
+ * <p>Every proof runs on a {@link io.tailrace.proof.Testbed} and returns a {@link io.tailrace.proof.Verdict}. The engine's proof is in
+ * this package, the others are in {@code router} and {@code commands}.
  */
 @NullMarked
 package io.tailrace.proof;

@@ -6,6 +6,8 @@ import io.tailrace.proof.ProofSettings.Act;
 import io.tailrace.proof.load.WorkloadKind;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,24 +33,44 @@ class EngineProofTest {
                         new Act(Fault.POSTGRES, 2),
                         new Act(Fault.BROKER, 2),
                         new Act(Fault.ZOMBIE, 2)));
-        assertThat(verdict.isClean()).as(verdict.counts().toString()).isTrue();
-        assertThat(verdict.counts().read())
-                .isEqualTo(verdict.counts().committed())
+        assertThat(verdict.isClean()).as(verdict.findings().toString()).isTrue();
+        assertThat((Long) verdict.json().get("rowsRead"))
+                .isEqualTo(verdict.json().get("rowsCommitted"))
                 .isGreaterThan(6_000);
         // Each is dealt as often. But an engine that has found its place before it is hit searches no more.
-        assertThat(verdict.killsByPoint())
-                .containsOnlyKeys(KillPoint.values())
+        assertThat(counts(verdict, "killsByPoint"))
+                .containsOnlyKeys(
+                        "beforeSend", "betweenSendAndCommit", "afterCommit", "beforeFlush", "searching", "random")
                 .allSatisfy((point, hits) ->
-                        assertThat(hits).as(point.key()).isGreaterThanOrEqualTo(point == KillPoint.SEARCHING ? 1 : 2));
-        assertThat(verdict.wrote())
+                        assertThat(hits).as(point).isGreaterThanOrEqualTo(point.equals("searching") ? 1 : 2));
+        assertThat(counts(verdict, "wrote"))
+                .containsOnlyKeys(
+                        "commits",
+                        "rollbacks",
+                        "twoPhaseCommits",
+                        "savepointsRolledBack",
+                        "inserts",
+                        "multiRowInserts",
+                        "copies",
+                        "copiesOf10000",
+                        "messages",
+                        "eventsEmitted",
+                        "commands",
+                        "cancellations",
+                        "lostConnections")
                 .allSatisfy((what, count) -> assertThat(count).as(what).isPositive());
     }
 
     static Verdict run(Path directory, Resume resume, WorkloadKind workload, List<Act> acts) throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
         ProofSettings settings = new ProofSettings(acts, seed, workload, resume, ProofSettings.PATIENCE);
-        Verdict verdict = new EngineProof(settings, directory, System.out::println, () -> false).run();
+        Verdict verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Map<String, Long> counts(Verdict verdict, String key) {
+        return (Map<String, Long>) Objects.requireNonNull(verdict.json().get(key));
     }
 }

@@ -29,7 +29,7 @@ class StockResumeTest {
                 WorkloadKind.COPY,
                 List.of(new Act(Fault.ENGINE, 6, EnumSet.of(KillPoint.BEFORE_SEND))));
         assertThat(verdict.isClean()).isFalse();
-        assertThat(verdict.counts().missing()).isPositive();
-        assertThat(verdict.counts().examples()).anyMatch(example -> example.startsWith("missing"));
+        assertThat((Long) verdict.json().get("missing")).isPositive();
+        assertThat(verdict.findings()).anyMatch(example -> example.startsWith("missing"));
     }
 }

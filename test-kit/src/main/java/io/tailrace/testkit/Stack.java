@@ -1,17 +1,19 @@
 package io.tailrace.testkit;
 
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -94,12 +96,7 @@ public final class Stack {
 
     /** Runs statements, each in a transaction of its own. */
     public void execute(String... statements) throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            for (String sql : statements) {
-                statement.execute(sql);
-            }
-        }
+        new Sql(jdbcUrl()).execute(statements);
     }
 
     /** What clients call {@code bootstrap.servers}. */
@@ -114,26 +111,18 @@ public final class Stack {
     public String createTopic(String name, int partitions, Map<String, String> settings) {
         String topic = namespace + "." + name;
         try (Admin admin = admin()) {
-            admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(settings)))
-                    .all()
-                    .get();
-            awaitKnown(admin, topic);
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("Cannot create topic " + topic, e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
+            NewTopic wanted = new NewTopic(topic, partitions, (short) 1).configs(settings);
+            await("create topic " + topic, admin.createTopics(List.of(wanted)).all());
+            // The broker learns of the topic a moment after the controller has created it.
+            if (!Wait.until(Duration.ofSeconds(30), 1, () -> topicNames(admin).contains(topic))) {
+                throw new IllegalStateException("The broker does not know topic " + topic + " 30 s after it was made");
+            }
         }
         return topic;
     }
 
-    /** The controller has made it; the broker that clients ask hears of it a moment later. */
-    private static void awaitKnown(Admin admin, String topic) throws ExecutionException, InterruptedException {
-        long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (!admin.listTopics().names().get().contains(topic)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("The broker does not know topic " + topic + " 30 s after it was made");
-            }
-        }
+    private static Set<String> topicNames(Admin admin) {
+        return await("list topics", admin.listTopics().names());
     }
 
     /** Makes a topic {@code <namespace>.<name>} with the broker's settings. */
@@ -162,11 +151,7 @@ public final class Stack {
                 new AclBinding(
                         resource, new AccessControlEntry(everybody, "*", AclOperation.WRITE, AclPermissionType.DENY)));
         try (Admin admin = admin()) {
-            admin.createAcls(rules).all().get();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("Cannot forbid writes of " + topic, e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
+            await("forbid writes of " + topic, admin.createAcls(rules).all());
         }
     }
 
@@ -176,24 +161,16 @@ public final class Stack {
                 new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.LITERAL),
                 AccessControlEntryFilter.ANY);
         try (Admin admin = admin()) {
-            admin.deleteAcls(List.of(all)).all().get();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("Cannot allow writes of " + topic, e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
+            await("allow writes of " + topic, admin.deleteAcls(List.of(all)).all());
         }
     }
 
     /** This test's topics, sorted. */
     public Set<String> topics() {
         try (Admin admin = admin()) {
-            return admin.listTopics().names().get().stream()
+            return topicNames(admin).stream()
                     .filter(topic -> topic.startsWith(namespace + "."))
                     .collect(Collectors.toCollection(TreeSet::new));
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("Cannot list topics", e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
         }
     }
 
@@ -236,28 +213,24 @@ public final class Stack {
     }
 
     private static List<String> names(Statement statement, String query) throws SQLException {
-        List<String> names = new ArrayList<>();
-        try (var rows = statement.executeQuery(query)) {
-            while (rows.next()) {
-                names.add(rows.getString(1));
-            }
-        }
-        return names;
+        return Sql.list(statement.getConnection(), query, row -> row.getString(1));
     }
 
     private void deleteTopics() {
         Set<String> mine = topics();
         try (Admin admin = admin()) {
-            admin.deleteTopics(mine).all().get();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("Cannot delete topics " + mine, e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
+            await("delete topics " + mine, admin.deleteTopics(mine).all());
         }
     }
 
-    private static IllegalStateException interrupted(InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return new IllegalStateException("Interrupted", e);
+    private static <T> T await(String action, Future<T> answer) {
+        try {
+            return answer.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("Cannot " + action, e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("Interrupted", e);
+        }
     }
 }

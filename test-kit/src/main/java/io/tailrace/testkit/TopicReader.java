@@ -1,9 +1,9 @@
 package io.tailrace.testkit;
 
+import io.tailrace.embedded.harness.TopicScan;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -11,14 +11,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicReader {
 
-    private static final Duration POLL = Duration.ofMillis(50);
     private static final Duration STUCK = Duration.ofSeconds(60);
 
     private final String bootstrapServers;
@@ -56,24 +52,17 @@ public final class TopicReader {
      * @throws IllegalStateException if a topic does not exist, or the end is not reached within 60 s
      */
     public List<ConsumerRecord<byte[], byte[]>> read(String... topics) {
-        try (Consumer<byte[], byte[]> consumer = consumer(isolation)) {
-            Collection<TopicPartition> partitions = assign(consumer, topics);
-            Map<TopicPartition, Long> ends = highWatermarks(partitions);
-            List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
-            long deadline = System.nanoTime() + STUCK.toNanos();
-            // A position, unlike a record, also passes transaction markers and compacted gaps.
-            while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
-                if (System.nanoTime() > deadline) {
-                    throw new IllegalStateException("Read " + read.size() + " records and then nothing up to " + ends);
-                }
-                for (ConsumerRecord<byte[], byte[]> each : consumer.poll(POLL)) {
-                    if (each.offset() < ends.getOrDefault(new TopicPartition(each.topic(), each.partition()), 0L)) {
-                        read.add(each);
-                    }
-                }
-            }
-            return inOrder(read);
+        Map<TopicPartition, Long> ends;
+        try (TopicScan all = uncommitted().scan(topics)) {
+            ends = all.endOffsets(all.assignment());
         }
+        List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
+        try (TopicScan scan = scan(topics)) {
+            scan.readTo(ends, STUCK, read::add);
+        }
+        read.removeIf(
+                each -> each.offset() >= ends.getOrDefault(new TopicPartition(each.topic(), each.partition()), 0L));
+        return inOrder(read);
     }
 
     /** Waits until a topic holds at least {@code count} records; returns all that were there by then. */
@@ -93,8 +82,7 @@ public final class TopicReader {
             String... topics) {
         List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
         long deadline = System.nanoTime() + atMost.toNanos();
-        try (Consumer<byte[], byte[]> consumer = consumer(isolation)) {
-            assign(consumer, topics);
+        try (TopicScan scan = scan(topics)) {
             while (!condition.test(read)) {
                 if (System.nanoTime() > deadline) {
                     throw new AssertionError(String.format(
@@ -105,7 +93,7 @@ public final class TopicReader {
                             TimeUnit.NANOSECONDS.toMillis(atMost.toNanos()),
                             read.size()));
                 }
-                consumer.poll(POLL).forEach(read::add);
+                scan.poll().forEach(read::add);
             }
         }
         return inOrder(read);
@@ -132,37 +120,12 @@ public final class TopicReader {
         return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
     }
 
-    private Map<TopicPartition, Long> highWatermarks(Collection<TopicPartition> partitions) {
-        try (Consumer<byte[], byte[]> consumer = consumer(IsolationLevel.READ_UNCOMMITTED)) {
-            return consumer.endOffsets(partitions);
-        }
-    }
-
-    private Consumer<byte[], byte[]> consumer(IsolationLevel isolation) {
-        return new KafkaConsumer<>(
-                Map.of(
-                        ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers,
-                        ConsumerConfig.ISOLATION_LEVEL_CONFIG, isolation.toString(),
-                        ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest",
-                        ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false",
-                        ConsumerConfig.MAX_POLL_RECORDS_CONFIG, "10000",
-                        ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "50"),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer());
-    }
-
-    private static Collection<TopicPartition> assign(Consumer<?, ?> consumer, String... topics) {
-        List<TopicPartition> partitions = new ArrayList<>();
-        for (String topic : topics) {
-            var found = consumer.partitionsFor(topic);
-            if (found == null || found.isEmpty()) {
-                throw new IllegalStateException("There is no topic " + topic);
-            }
-            found.forEach(partition -> partitions.add(new TopicPartition(topic, partition.partition())));
-        }
-        consumer.assign(partitions);
-        consumer.seekToBeginning(partitions);
-        return partitions;
+    private TopicScan scan(String... topics) {
+        Map<String, String> settings = Map.of(
+                ConsumerConfig.ISOLATION_LEVEL_CONFIG, isolation.toString(),
+                ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest",
+                ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "50");
+        return new TopicScan(bootstrapServers, List.of(topics), settings);
     }
 
     private static List<ConsumerRecord<byte[], byte[]>> inOrder(List<ConsumerRecord<byte[], byte[]>> read) {

@@ -5,19 +5,15 @@ import io.tailrace.cli.output.VerbFailed;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.proof.EngineProof;
 import io.tailrace.proof.Fault;
+import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofSettings;
 import io.tailrace.proof.Resume;
 import io.tailrace.proof.Verdict;
 import io.tailrace.proof.commands.CommandsProof;
-import io.tailrace.proof.commands.CommandsSettings;
-import io.tailrace.proof.commands.CommandsVerdict;
 import io.tailrace.proof.load.WorkloadKind;
 import io.tailrace.proof.router.RouterProof;
-import io.tailrace.proof.router.RouterSettings;
-import io.tailrace.proof.router.RouterVerdict;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -106,12 +102,12 @@ public final class ProveVerbs extends Verb.Group {
             ProofSettings settings = UsageError.ifInvalid(() -> new ProofSettings(
                     List.of(new ProofSettings.Act(fault, kills)), seed(), workload, resume, ProofSettings.PATIENCE));
             return prove((directory, progress, asked) -> {
-                Verdict verdict = new EngineProof(settings, directory, progress, asked).run();
+                Verdict verdict = EngineProof.run(settings, directory, progress, asked);
                 return new Shown(
                         verdict.json(),
                         verdict.isClean(),
                         "Right: every committed row was read once and in order, and nothing else was.",
-                        verdict.counts().examples());
+                        verdict.findings());
             });
         }
     }
@@ -158,13 +154,12 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            RouterSettings settings =
-                    UsageError.ifInvalid(() -> new RouterSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
-            return prove((directory, progress, asked) ->
-                    shown(new RouterProof(settings, directory, progress, asked, Clock.systemUTC()).run()));
+            KillSettings settings =
+                    UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
+            return prove((directory, progress, asked) -> shown(RouterProof.run(settings, directory, progress, asked)));
         }
 
-        private Shown shown(RouterVerdict verdict) {
+        private Shown shown(Verdict verdict) {
             return new Shown(
                     verdict.json(),
                     verdict.isProved(),
@@ -216,13 +211,13 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            CommandsSettings settings =
-                    UsageError.ifInvalid(() -> new CommandsSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
-            return prove((directory, progress, asked) ->
-                    shown(new CommandsProof(settings, directory, progress, asked, Clock.systemUTC()).run()));
+            KillSettings settings =
+                    UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
+            return prove(
+                    (directory, progress, asked) -> shown(CommandsProof.run(settings, directory, progress, asked)));
         }
 
-        private static Shown shown(CommandsVerdict verdict) {
+        private static Shown shown(Verdict verdict) {
             return new Shown(
                     verdict.json(),
                     verdict.isProved(),

@@ -3,8 +3,6 @@ package io.tailrace.proof.child;
 import io.tailrace.contract.config.TailraceConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -16,30 +14,6 @@ import java.util.Map;
  * @param beside whether handlers write their effects over a connection of their own: the control
  */
 public record ExecutorSite(Site site, String name, boolean beside) {
-
-    /** What all commands are called. */
-    public static final String COMMAND = "prove";
-
-    /** A table: an effect for each run that came to its end, in the order of having them. */
-    public static final String EFFECTS = "proof_effect";
-
-    /** A table: what runs have come to that left no effect and used no attempt. */
-    public static final String NOTES = "proof_note";
-
-    /** A table: has a row when everything is mended. */
-    public static final String MENDED = "proof_mended";
-
-    /** Makes the tables. */
-    public static final String TABLES = """
-            CREATE TABLE proof_effect (
-                n bigint GENERATED ALWAYS AS IDENTITY, command_id uuid NOT NULL, executor text NOT NULL,
-                at timestamptz NOT NULL DEFAULT clock_timestamp());
-            CREATE TABLE proof_note (command_id uuid NOT NULL, what text NOT NULL);
-            CREATE INDEX ON proof_note (command_id);
-            CREATE TABLE proof_mended (at timestamptz NOT NULL DEFAULT clock_timestamp())""";
-
-    /** After that an executor that does not answer is succeeded. */
-    public static final Duration SESSION = Duration.ofSeconds(4);
 
     /** Longest run of a handler. */
     public static final Duration TIMEOUT = Duration.ofSeconds(4);
@@ -59,33 +33,22 @@ public record ExecutorSite(Site site, String name, boolean beside) {
 
     /** The configuration of an executor whose Kafka clients stand still where the parent wants it. */
     public TailraceConfig config() {
-        Map<String, Object> file = new HashMap<>(site.file());
-        file.put(
-                "kafka",
-                Map.of(
-                        "bootstrap-servers",
-                        site.bootstrapServers(),
-                        "properties",
-                        Map.of(
-                                "session.timeout.ms", Long.toString(SESSION.toMillis()),
-                                "heartbeat.interval.ms", "500",
-                                "interceptor.classes", Halts.class.getName())));
-        file.put("executor", Map.of("workers", WORKERS, "handler-timeout", TIMEOUT.toMillis() + "ms", "retry", RETRY));
-        return Site.read(file);
+        return Site.read(site.file()
+                .set("kafka.properties", Site.shortSession("interceptor.classes", Halts.class.getName()))
+                .set("executor.workers", WORKERS)
+                .set("executor.handler-timeout", TIMEOUT.toMillis() + "ms")
+                .set("executor.retry", RETRY));
     }
 
-    /** The configuration of the router, and of the hand of an operator. */
+    /** The configuration of the router. */
     public static TailraceConfig routerConfig(Site site, Path state) {
-        Map<String, Object> file = new HashMap<>(site.file());
-        file.put("router", Map.of("instance-id", "router", "state-directory", state.toString()));
-        return Site.read(file);
+        return Site.read(
+                site.file().set("router.instance-id", "router").set("router.state-directory", state.toString()));
     }
 
     /** For the command line of a child. */
     public List<String> arguments() {
-        List<String> all = new ArrayList<>(site.arguments());
-        all.addAll(List.of(name, Boolean.toString(beside)));
-        return all;
+        return site.arguments(name, beside);
     }
 
     static ExecutorSite of(String[] arguments) {

@@ -25,6 +25,11 @@ public record Job(int snooze, int unavailable, int fail, End end) {
     /** Done at once. */
     public static final Job WELL = new Job(0, 0, 0, End.WELL);
 
+    /** A job that succeeds after some failed attempts. */
+    public static Job failing(int times) {
+        return new Job(0, 0, times, End.WELL);
+    }
+
     /** The payload. */
     public String json() {
         return "{\"snooze\": %d, \"unavailable\": %d, \"fail\": %d, \"end\": \"%s\"}"

@@ -1,5 +1,8 @@
 package io.tailrace.proof.child;
 
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.engine.publish.BatchWatcher;
 import io.tailrace.engine.publish.BatchWatcher.Step;
 import java.io.BufferedReader;
@@ -10,6 +13,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +41,12 @@ public final class Parent implements BatchWatcher {
     /** The first batch was published: the place is found. */
     public static final String FLOWING = "flowing";
 
-    private static final String AT = "at ";
-    private static final String STOP = "stop ";
-    private static final String GO = "go";
+    public static final String AT = "at ";
+    public static final String STOP = "stop ";
+    public static final String GO = "go";
+
+    /** Ends the child, as the end of its input does. */
+    public static final String EXIT = "exit";
 
     private record Stop(String step, int passages) {}
 
@@ -70,26 +77,26 @@ public final class Parent implements BatchWatcher {
         return parent;
     }
 
-    /** What the parent has to say so that the child stands still there. */
-    public static String stop(Enum<?> step, int passages) {
-        return STOP + step + " " + passages;
+    /** Sends a report to the parent. */
+    static void tell(String text) {
+        System.out.println(MARK + text);
+        System.out.flush();
     }
 
-    /** What the parent has to say so that the child goes on. */
-    public static String go() {
-        return GO;
-    }
-
-    /** What the child says when it stands still there. */
-    public static String at(Enum<?> step) {
-        return AT + step;
-    }
-
-    /** Tells the parent. */
-    public void tell(String text) {
-        synchronized (System.out) {
-            System.out.println(MARK + text);
-            System.out.flush();
+    /** Reports each change of a part's health, under the given name. Halts the JVM when the part fails; never returns. */
+    static void reportHealth(Part part, int pollMillis, Function<Health, String> name) {
+        String reported = Health.State.NEW.name();
+        while (true) {
+            Health health = part.health();
+            if (health.state() == Health.State.FAILED) {
+                System.err.println("The " + part.name() + " has given up: " + health.detail());
+                Runtime.getRuntime().halt(1);
+            }
+            if (!name.apply(health).equals(reported)) {
+                reported = name.apply(health);
+                tell(reported);
+            }
+            Wait.millis(pollMillis);
         }
     }
 
@@ -114,14 +121,14 @@ public final class Parent implements BatchWatcher {
             // The parent says nothing new before it was answered; of two threads at once one counts.
             stop.compareAndSet(now, new Stop(now.step(), now.passages() - 1));
         } else if (stop.compareAndSet(now, null)) {
-            tell(at(step));
+            tell(AT + step);
             go.acquireUninterruptibly();
         }
     }
 
     private void listen() {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
+            for (String line = in.readLine(); line != null && !line.equals(EXIT); line = in.readLine()) {
                 hear(line);
             }
         } catch (IOException broken) {

@@ -5,7 +5,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,9 +21,6 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
 
     /** Of a row that has failed, ±20 %. */
     public static final Duration WAIT = Duration.ofSeconds(2);
-
-    /** After that a router that does not come back is succeeded. */
-    public static final Duration SESSION = Duration.ofSeconds(4);
 
     /** Most that a row may fail before it is given up. */
     public static final int MAX_ATTEMPTS = 2;
@@ -75,7 +71,7 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
         }
 
         /** For a child. */
-        String text() {
+        public String text() {
             return "%d %s %d".formatted(deployment, mended, delay.toMillis());
         }
 
@@ -95,32 +91,18 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
 
     /** The configuration with those routes. */
     public TailraceConfig config(Routes routes) {
-        Map<String, Object> file = new HashMap<>(site.file());
-        Map<String, Object> topics = new HashMap<>(Site.topics());
-        // A destination that is gone stays so.
-        topics.put("auto-create", "false");
-        file.put("topics", topics);
-        file.put(
-                "kafka",
-                Map.of(
-                        "bootstrap-servers",
-                        site.bootstrapServers(),
-                        // One that does not come back is succeeded after seconds instead of 45.
-                        "properties",
-                        Map.of(
-                                "session.timeout.ms", Long.toString(SESSION.toMillis()),
-                                "heartbeat.interval.ms", "500",
-                                // One that comes back has its share at once, however much it has to restore.
-                                "acceptable.recovery.lag", "100000000")));
-        file.put(
-                "router",
-                Map.of(
-                        "instance-id", instance,
-                        "state-directory", state.toString(),
-                        "guarantee", guarantee.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                        "retry", retry(routes.delay(), routes.delay().multipliedBy(2)),
-                        "routes", Map.of("default", "none", "rules", rules(routes))));
-        return Site.read(file);
+        return Site.read(site.file()
+                // A deleted destination must stay deleted.
+                .set("topics.auto-create", "false")
+                // A restarted router gets its partitions at once, however much it has to restore.
+                .set("kafka.properties", Site.shortSession("acceptable.recovery.lag", "100000000"))
+                .set("router.instance-id", instance)
+                .set("router.state-directory", state.toString())
+                .set(
+                        "router.guarantee",
+                        guarantee.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                .set("router.retry", retry(routes.delay(), routes.delay().multipliedBy(2)))
+                .set("router.routes", Map.of("default", "none", "rules", rules(routes))));
     }
 
     private static Map<String, Object> retry(Duration base, Duration cap) {
@@ -151,9 +133,7 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
 
     /** For the command line of a child. */
     public List<String> arguments() {
-        List<String> all = new ArrayList<>(site.arguments());
-        all.addAll(List.of(instance, state.toString(), guarantee.name()));
-        return all;
+        return site.arguments(instance, state, guarantee.name());
     }
 
     static RouterSite of(String[] arguments) {

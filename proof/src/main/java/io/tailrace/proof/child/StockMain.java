@@ -66,7 +66,7 @@ public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceR
         TailraceConfig config = Site.of(arguments).config();
         StockMain stock = new StockMain(parent, config);
         while (true) {
-            parent.tell(Parent.SEARCHING);
+            Parent.tell(Parent.SEARCHING);
             // Returns when it has ended, and has said to its log why.
             DebeziumEngine.create(ChangeEventFormat.of(Connect.class))
                     .using(settings(config))

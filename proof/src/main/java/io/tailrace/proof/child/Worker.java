@@ -1,5 +1,7 @@
 package io.tailrace.proof.child;
 
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
@@ -7,27 +9,38 @@ import io.tailrace.executor.handler.Result;
 import io.tailrace.proof.child.Job.End;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * The handler. It has its effect first, whatever it comes to then: an effect that is not taken back is seen. What it has to remember
  * of runs that leave nothing it writes beside them. Thread-safe.
  */
-final class Worker implements CommandHandler {
+public final class Worker implements CommandHandler {
+
+    /** The name of all commands. */
+    public static final String COMMAND = "prove";
+
+    /** Creates the tables for effects, for notes on runs that use no attempt, and for {@link #MEND}. */
+    public static final String TABLES = """
+            CREATE TABLE proof_effect (
+                n bigint GENERATED ALWAYS AS IDENTITY, command_id uuid NOT NULL, executor text NOT NULL,
+                at timestamptz NOT NULL DEFAULT clock_timestamp());
+            CREATE TABLE proof_note (command_id uuid NOT NULL, what text NOT NULL);
+            CREATE INDEX ON proof_note (command_id);
+            CREATE TABLE proof_mended (at timestamptz NOT NULL DEFAULT clock_timestamp())""";
+
+    /** After this statement, rejected and exhausted jobs succeed. */
+    public static final String MEND = "INSERT INTO proof_mended DEFAULT VALUES";
 
     private static final Duration PUT_OFF = Duration.ofMillis(300);
     private static final int LONGEST_WORK_MS = 10;
 
     /** What it says, with the id of the command, of a run that may have taken longer than it may. */
-    static final String SLOW_RUN = "slow ";
+    public static final String SLOW_RUN = "slow ";
 
     private static final Duration SLOW = ExecutorSite.TIMEOUT.multipliedBy(3).dividedBy(4);
 
@@ -45,7 +58,7 @@ final class Worker implements CommandHandler {
 
     @Override
     public Set<String> names() {
-        return Set.of(ExecutorSite.COMMAND);
+        return Set.of(COMMAND);
     }
 
     @Override
@@ -55,7 +68,7 @@ final class Worker implements CommandHandler {
             return handled(command);
         } finally {
             if (System.nanoTime() - began > SLOW.toNanos()) {
-                parent.tell(SLOW_RUN + command.id());
+                Parent.tell(SLOW_RUN + command.id());
             }
         }
     }
@@ -63,14 +76,13 @@ final class Worker implements CommandHandler {
     private Result handled(CommandContext command) throws SQLException, PayloadUnreadable {
         Job job = command.payloadAs(Job.class);
         if (!site.beside()) {
-            effect(command.connection(), command);
+            effect(command.connection(), command, site.name());
         }
         Result result = result(command, job);
         if (site.beside() && result instanceof Result.Success && !writtenBeside(command)) {
             result = notes();
         }
-        LockSupport.parkNanos(
-                TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(LONGEST_WORK_MS)));
+        Wait.millis(ThreadLocalRandom.current().nextInt(LONGEST_WORK_MS));
         parent.passes(Halts.Step.IN_HANDLER);
         return result;
     }
@@ -88,6 +100,10 @@ final class Worker implements CommandHandler {
                 return notes();
             }
         }
+        return outcome(command, job);
+    }
+
+    private static Result outcome(CommandContext command, Job job) throws SQLException {
         if (command.attempt() <= job.fail()) {
             return Result.failure("as it was told");
         }
@@ -106,42 +122,41 @@ final class Worker implements CommandHandler {
     /** Whether that has not happened often enough; notes that it does now. */
     private static boolean noted(Connection beside, CommandContext command, String what, int times)
             throws SQLException {
-        if (times == 0) {
-            return false;
-        }
-        try (PreparedStatement statement = beside.prepareStatement(
-                "INSERT INTO proof_note SELECT ?, ? WHERE (SELECT count(*) FROM proof_note WHERE command_id = ? AND what = ?) < ?")) {
-            statement.setObject(1, command.id());
-            statement.setString(2, what);
-            statement.setObject(3, command.id());
-            statement.setString(4, what);
-            statement.setInt(5, times);
-            return statement.executeUpdate() == 1;
-        }
+        String sql = "INSERT INTO proof_note SELECT ?, ?"
+                + " WHERE (SELECT count(*) FROM proof_note WHERE command_id = ? AND what = ?) < ?";
+        return times > 0 && Sql.execute(beside, sql, command.id(), what, command.id(), what, times) == 1;
     }
 
     private static boolean isMended(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT EXISTS (SELECT FROM proof_mended)");
-                ResultSet row = statement.executeQuery()) {
-            return row.next() && row.getBoolean(1);
-        }
+        return !Sql.list(connection, "SELECT FROM proof_mended", row -> true).isEmpty();
     }
 
     private boolean writtenBeside(CommandContext command) {
         try (Connection beside = DriverManager.getConnection(jdbcUrl)) {
-            effect(beside, command);
+            effect(beside, command, site.name());
             return true;
         } catch (SQLException away) {
             return false;
         }
     }
 
-    private void effect(Connection connection, CommandContext command) throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement("INSERT INTO proof_effect (command_id, executor) VALUES (?, ?)")) {
-            statement.setObject(1, command.id());
-            statement.setString(2, site.name());
-            statement.executeUpdate();
+    private static void effect(Connection connection, CommandContext command, String executor) throws SQLException {
+        Sql.execute(
+                connection, "INSERT INTO proof_effect (command_id, executor) VALUES (?, ?)", command.id(), executor);
+    }
+
+    /** The handler for an executor that is never killed: it has no kill point and no delay. */
+    public static final class Plain implements CommandHandler {
+
+        @Override
+        public Set<String> names() {
+            return Set.of(COMMAND);
+        }
+
+        @Override
+        public Result handle(CommandContext command) throws SQLException, PayloadUnreadable {
+            effect(command.connection(), command, "executor");
+            return outcome(command, command.payloadAs(Job.class));
         }
     }
 }

@@ -1,26 +1,27 @@
 package io.tailrace.proof.commands;
 
 import io.tailrace.contract.record.Place;
+import io.tailrace.proof.Verdict;
 import io.tailrace.proof.child.ExecutorSite;
 import io.tailrace.proof.child.Job;
 import io.tailrace.proof.child.Job.End;
 import io.tailrace.proof.commands.Stored.Command;
 import io.tailrace.proof.commands.Stored.Effect;
 import io.tailrace.proof.commands.Stored.Status;
-import io.tailrace.proof.history.Delivery;
+import io.tailrace.proof.history.Examples;
 import io.tailrace.proof.history.Findings;
 import io.tailrace.proof.history.History;
 import io.tailrace.proof.history.Row;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -29,12 +30,12 @@ import java.util.stream.Collectors;
  */
 final class Judge {
 
-    private static final int MOST_EXAMPLES = 5;
-
     private final Stored stored;
     private final Written written;
     private final List<String> replayed;
     private final Map<String, Command> commands;
+    private final History history = new History("command");
+    private final int late;
 
     /** @param replayed ids of dead letters that were sent on their way again, once for each time */
     Judge(Stored stored, Written written, Collection<String> replayed) {
@@ -42,11 +43,7 @@ final class Judge {
         this.written = written;
         this.replayed = List.copyOf(replayed);
         this.commands = stored.commands().stream().collect(Collectors.toMap(Command::id, Function.identity()));
-    }
 
-    /** Missing, doubled, out of order: by what was done. */
-    Findings effects() {
-        History history = new History("command");
         for (Command each : stored.commands()) {
             Place place = written.places().get(each.id());
             long number = each.inCommitOrder() || place == null ? each.number() : place.offset();
@@ -57,15 +54,31 @@ final class Judge {
                 history.deadLettered(id);
             }
         });
-        Set<String> late = late();
         replayed.forEach(history::replayed);
-        stored.effects()
-                .forEach(effect -> history.delivered(new Delivery(
-                        effect.id(),
-                        "its effect",
-                        written.places().get(effect.id()),
-                        "replay",
-                        late.contains(effect.id()))));
+        this.late = history.effects(stored.effects().stream().map(Effect::id).toList(), written.places());
+    }
+
+    /**
+     * Adds the results of all checks to a verdict.
+     *
+     * @param measured the commands that ran while nothing was killed
+     */
+    void addChecks(Verdict verdict, Map<String, Integer> excused, Set<String> measured) {
+        Findings effects = effects();
+        verdict.put("commandsCommitted", effects.committed());
+        verdict.put("effects", effects.delivered());
+        verdict.violations(effects);
+        verdict.violations("early", early().size());
+        verdict.examples(Examples.first(early()));
+        verdict.put("latenessP99Ms", latenessP99Ms(measured));
+        verdict.put("latenessP99MsThroughKills", latenessP99Ms(withoutFault()));
+        verdict.attemptsBurned(burned(excused));
+        verdict.expect("deadLettered", effects.deadLettered(), "No command died: nothing is proved of dead letters.");
+        verdict.expect("replayed", effects.replayed(), "No dead letter was replayed: nothing is proved of replays.");
+    }
+
+    /** Finds missing, duplicated and reordered effects. */
+    Findings effects() {
         return history.findings().and(rows());
     }
 
@@ -92,13 +105,9 @@ final class Judge {
                 made.add("command, has a dead letter and is not dead: " + each);
             }
         }
-        List<String> examples = new ArrayList<>(some(missing));
-        examples.addAll(some(made));
+        List<String> examples = new ArrayList<>(Examples.first(missing));
+        examples.addAll(Examples.first(made));
         return new Findings(0, 0, 0, 0, missing.size(), made.size(), 0, examples);
-    }
-
-    private static List<String> some(List<String> all) {
-        return all.subList(0, Math.min(MOST_EXAMPLES, all.size()));
     }
 
     private Map<String, Integer> places() {
@@ -106,28 +115,6 @@ final class Judge {
         stored.effects().forEach(effect -> places.merge(effect.id(), 1, Integer::sum));
         replayed.forEach(id -> places.merge(id, -1, Integer::sum));
         return places;
-    }
-
-    /** A replayed command is late if one of its key with a later place was done before it; one that is not has to keep its place. */
-    private Set<String> late() {
-        Set<String> again = Set.copyOf(replayed);
-        Map<String, Place> furthest = new HashMap<>();
-        Set<String> late = new HashSet<>();
-        for (Effect effect : stored.effects()) {
-            Command command = commands.get(effect.id());
-            Place place = written.places().get(effect.id());
-            String key = command == null ? null : command.key();
-            if (key == null || place == null) {
-                continue;
-            }
-            Place before = furthest.get(key);
-            if (before == null || before.compareTo(place) < 0) {
-                furthest.put(key, place);
-            } else if (again.contains(effect.id())) {
-                late.add(effect.id());
-            }
-        }
-        return late;
     }
 
     /** Effects that came before their command was due, in words. */
@@ -196,20 +183,44 @@ final class Judge {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether there was something to judge. */
-    Evidence evidence(Evidence.Seen seen) {
+    /**
+     * What the proof observed while it ran.
+     *
+     * @param broker commands pending at the end of the broker's outage
+     * @param database commands pending at the start of the database's outage
+     * @param splits how often two executors owned partitions of the same keys
+     * @param unfinished replays that did not complete
+     */
+    record Observed(long rolledBack, long broker, long database, int splits, List<String> unfinished) {}
+
+    /** Adds the situations that must have occurred for the run to prove anything. */
+    void addCoverage(Verdict verdict, Observed seen) {
         Set<String> done = stored.effects().stream().map(Effect::id).collect(Collectors.toSet());
-        return new Evidence(
-                stored.commands().stream()
-                        .filter(each -> each.job().fail() > 0 && done.contains(each.id()))
-                        .count(),
-                twice("snooze", done),
+        long retried = count(each -> each.job().fail() > 0 && done.contains(each.id()));
+        long cancelled = count(each -> each.status() == Status.CANCELLED);
+        seen.unfinished().forEach(verdict::gap);
+        verdict.put("late", late);
+        verdict.expect("overLanes", retried, "No command went over a lane: nothing is proved of retries.");
+        verdict.expect(
+                "snoozedTwice", twice("snooze", done), "No command was put off twice: nothing is proved of snoozes.");
+        verdict.expect(
+                "unavailableTwice",
                 twice("unavailable", done),
-                stored.commands().stream()
-                        .filter(each -> each.status() == Status.CANCELLED)
-                        .count(),
-                late().size(),
-                seen);
+                "No command found its dependency down twice: nothing is proved of that.");
+        verdict.expect("cancelled", cancelled, "No command was cancelled: nothing is proved of that.");
+        verdict.expect("rolledBack", seen.rolledBack(), "Nothing was rolled back: nothing is proved of that.");
+        verdict.expect(
+                "waitedForBroker", seen.broker(), "No command waited for the broker: nothing is proved of its outage.");
+        verdict.expect(
+                "waitedForDatabase",
+                seen.database(),
+                "No command waited for the database: nothing is proved of its outage.");
+        verdict.expect(
+                "keysOnTwoExecutors", seen.splits(), "No key was on two executors at once: nothing is proved of that.");
+    }
+
+    private long count(Predicate<Command> condition) {
+        return stored.commands().stream().filter(condition).count();
     }
 
     private long twice(String what, Set<String> done) {

@@ -1,122 +1,141 @@
 package io.tailrace.proof.commands;
 
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.Child;
 import io.tailrace.proof.Deck;
-import io.tailrace.proof.ProofStuck;
+import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.ExecutorMain;
 import io.tailrace.proof.child.ExecutorSite;
 import io.tailrace.proof.child.Halts;
+import io.tailrace.proof.child.Parent;
+import io.tailrace.proof.child.Worker;
+import io.tailrace.proof.load.Inserts;
+import io.tailrace.proof.load.Writers;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
-/** Strikes an executor, each time at one point, while commands flow. Not thread-safe. */
+/** Runs two executors and injects one fault at a time while commands flow. Not thread-safe. */
 final class Strikes {
 
-    private static final int LONGEST_PAUSE_MS = 600;
-    private static final int MOST_PASSAGES = 3;
-
-    /** Scheduled around each strike. */
-    private static final int ROWS_EACH = 250;
-
-    private static final int TRICKLE_ROWS = 40;
-    private static final Duration TRICKLE_PAUSE = Duration.ofMillis(200);
-
-    /** With so many due and not done nothing is added: a busy machine is to come to an end. */
-    private static final int MOST_WAITING = 400;
-
-    /** Who sleeps so long has lost its partitions, its sessions, and the time of its handlers. */
-    private static final Duration ASLEEP = ExecutorSite.LEASE.plusMillis(1_500);
-
-    private final Executors executors;
-    private final Load load;
-    private final Ledger ledger;
-    private final CommandsSettings settings;
-    private final Random random;
-    private final Deck<CommandsKillPoint> deck;
-    private final Map<String, Integer> sleptOver = new HashMap<>();
-
-    Strikes(Executors executors, Load load, Ledger ledger, CommandsSettings settings) {
-        this.executors = executors;
-        this.load = load;
-        this.ledger = ledger;
-        this.settings = settings;
-        this.random = new Random(settings.seed());
-        this.deck = Deck.of(EnumSet.allOf(CommandsKillPoint.class), random);
+    /** The faults. The first five kill an executor at the {@link Halts.Step} of the same name. */
+    enum Point {
+        BEFORE_CLAIM,
+        IN_HANDLER,
+        BEFORE_RETRY_RECORD,
+        BEFORE_DONE,
+        BEFORE_OFFSET,
+        /** SIGSTOP inside a handler, for longer than the session, the lease and the handler timeout. */
+        STOPPED,
+        /** The server ends the sessions of all executors while a handler runs. */
+        SESSIONS_ENDED,
+        /** SIGKILL at any moment, sometimes for both executors. */
+        RANDOM
     }
 
-    /** Strikes once; returns when both run again, and says where the executor was. */
-    CommandsKillPoint strike() throws SQLException {
-        CommandsKillPoint point = deck.draw();
-        load.allow(ROWS_EACH);
-        int victim = random.nextInt(executors.size());
-        if (point.step().isPresent()) {
-            bring(executors.get(victim), point.step().get());
-            pause(random.nextInt(80));
-            killed(victim);
-        } else if (point == CommandsKillPoint.STOPPED) {
-            stopped(executors.get(victim));
-        } else if (point == CommandsKillPoint.SESSIONS_ENDED) {
-            sessionsEnded(executors.get(victim));
-        } else {
-            pause(random.nextInt(LONGEST_PAUSE_MS));
-            if (random.nextInt(3) == 0) {
-                killed(1 - victim);
+    private static final List<String> NAMES = List.of("executor-a", "executor-b");
+    private static final int ROWS_PER_FAULT = 250;
+    private static final int TRICKLE_ROWS = 40;
+
+    /** No rows are added to a backlog of this size, so that a busy machine finishes. */
+    private static final int MAX_BACKLOG = 400;
+
+    private final Testbed bed;
+    private final Writers writers;
+    private final boolean control;
+    private final Random random;
+    private final Deck<Point> deck;
+    private final List<Child> executors = new ArrayList<>();
+    /** Command ids, once for each run that may have exceeded the handler timeout. */
+    private final List<String> timedOut = new ArrayList<>();
+
+    /** Starts both executors and waits until they run. */
+    Strikes(Testbed bed, Writers writers, KillSettings settings) {
+        this.bed = bed;
+        this.writers = writers;
+        this.control = settings.isControl();
+        this.random = new Random(settings.seed());
+        this.deck = Deck.of(EnumSet.allOf(Point.class), random);
+        NAMES.forEach(name -> executors.add(start(name)));
+        requireRunning();
+    }
+
+    /** Injects the next fault and waits until both executors run again. */
+    Point strike() throws SQLException {
+        Point point = deck.draw();
+        writers.allow(ROWS_PER_FAULT);
+        int victim = random.nextInt(2);
+        switch (point) {
+            case STOPPED -> pauseInHandler(executors.get(victim));
+            case SESSIONS_ENDED -> endSessions(executors.get(victim));
+            case RANDOM -> {
+                Wait.millis(random.nextInt(600));
+                if (random.nextInt(3) == 0) {
+                    restart(1 - victim);
+                }
+                restart(victim);
             }
-            killed(victim);
+            default -> {
+                block(executors.get(victim), Halts.Step.valueOf(point.name()));
+                Wait.millis(random.nextInt(80));
+                restart(victim);
+            }
         }
-        executors.requireRunning();
+        requireRunning();
         return point;
     }
 
-    /** How often which command was in the hands of an executor that slept: it may have used an attempt, its time was over. */
-    Map<String, Integer> sleptOver() {
-        return Map.copyOf(sleptOver);
+    /** The attempts, by command id, that faults may rightly have cost: handler timeouts, and crashes of a suspected command. */
+    Map<String, Integer> excusedAttempts() throws SQLException {
+        List<String> ids = new ArrayList<>(timedOut);
+        executors.forEach(executor -> ids.addAll(executor.reports(Worker.SLOW_RUN)));
+        ids.addAll(bed.sql.texts("SELECT id FROM tailrace.internal_command WHERE last_error LIKE 'WorkerDied%'"));
+        return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
     }
 
-    /** Makes it stand still there while commands flow. */
-    private void bring(ExecutorChild victim, Halts.Step step) throws SQLException {
-        victim.stopAt(step, 1 + random.nextInt(MOST_PASSAGES));
-        long deadline = System.nanoTime() + settings.patience().toNanos();
-        while (!victim.standsAt(step, TRICKLE_PAUSE)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new ProofStuck("no executor has come to %s within %d s"
-                        .formatted(step, settings.patience().toSeconds()));
-            }
-            load.requireHealthy();
-            if (load.isUsedUp() && ledger.pending() < MOST_WAITING) {
-                load.allow(TRICKLE_ROWS);
-            }
-        }
-    }
-
-    private void killed(int victim) {
-        executors.kill(victim);
-        executors.startAgain(victim);
-    }
-
-    /** It wakes up in the middle of a handler whose transaction is gone and whose row another one has done. */
-    private void stopped(ExecutorChild victim) throws SQLException {
-        bring(victim, Halts.Step.IN_HANDLER);
+    /** The handler wakes up after its transaction has ended and the other executor has run its command. */
+    private void pauseInHandler(Child victim) throws SQLException {
+        block(victim, Halts.Step.IN_HANDLER);
         victim.pause();
-        Set<String> inHand = ledger.inHand();
-        pause(ASLEEP.toMillis());
+        String locked = "SELECT id FROM %1$s AND id NOT IN (SELECT id FROM %1$s FOR UPDATE SKIP LOCKED)";
+        timedOut.addAll(bed.sql.texts(locked.formatted(Inserts.PENDING_COMMANDS)));
+        Wait.millis(ExecutorSite.LEASE.toMillis() + 1_500);
         victim.resume();
-        victim.goOn();
-        inHand.forEach(id -> sleptOver.merge(id, 1, Integer::sum));
+        victim.send(Parent.GO);
     }
 
-    private void sessionsEnded(ExecutorChild victim) throws SQLException {
-        bring(victim, Halts.Step.IN_HANDLER);
-        ledger.endSessions();
-        victim.goOn();
+    private void endSessions(Child victim) throws SQLException {
+        block(victim, Halts.Step.IN_HANDLER);
+        bed.sql.execute(
+                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'tailrace-executor'");
+        victim.send(Parent.GO);
     }
 
-    private static void pause(long millis) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis));
+    private void block(Child victim, Halts.Step step) throws SQLException {
+        victim.blockAt(step, 1 + random.nextInt(3), Duration.ofMillis(200), () -> {
+            boolean idle = writers.allowance() <= 0 && bed.pendingCommands() < MAX_BACKLOG;
+            writers.allow(idle ? TRICKLE_ROWS : 0);
+        });
+    }
+
+    private void restart(int victim) {
+        executors.get(victim).kill();
+        timedOut.addAll(executors.get(victim).reports(Worker.SLOW_RUN));
+        executors.set(victim, start(NAMES.get(victim)));
+    }
+
+    private Child start(String name) {
+        return bed.start(name, ExecutorMain.class, "192m", new ExecutorSite(bed.site(), name, control).arguments());
+    }
+
+    private void requireRunning() {
+        executors.forEach(executor -> executor.require(Health.State.READY.name()));
     }
 }

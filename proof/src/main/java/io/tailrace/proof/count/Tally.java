@@ -1,22 +1,17 @@
 package io.tailrace.proof.count;
 
+import io.tailrace.proof.history.Examples;
 import io.tailrace.proof.load.RowId;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 
 /**
  * Counts. First what was committed, then, in the order of reading, what was read; a bit for each row. Not thread-safe.
  */
 public final class Tally {
-
-    /** Of each kind of wrong. */
-    private static final int MOST_EXAMPLES = 5;
 
     /** What there is one record of: the row, or an act on it. */
     public enum Of {
@@ -29,7 +24,7 @@ public final class Tally {
     private final Map<Series, BitSet> committed = new HashMap<>();
     private final Map<Series, BitSet> seen = new HashMap<>();
     private final Map<String, Integer> lastOfKey = new HashMap<>();
-    private final Map<String, List<String>> examples = new TreeMap<>();
+    private final Examples examples = new Examples();
     private long committedCount;
     private long read;
     private long duplicated;
@@ -55,14 +50,15 @@ public final class Tally {
         Optional<RowId> known = parse(id);
         if (known.isEmpty() || !bits(committed, known.get(), of).get(known.get().number())) {
             phantoms++;
-            example("never committed", of + " " + known.map(RowId::toString).orElse(id) + " at " + where);
+            examples.add(
+                    "never committed", of + " " + known.map(RowId::toString).orElse(id) + " at " + where);
             return;
         }
         RowId row = known.get();
         BitSet before = bits(seen, row, of);
         if (before.get(row.number())) {
             duplicated++;
-            example("doubled", of + " " + row + " at " + where);
+            examples.add("doubled", of + " " + row + " at " + where);
             return;
         }
         before.set(row.number());
@@ -78,18 +74,11 @@ public final class Tally {
             missing += left.cardinality();
             Series series = each.getKey();
             left.stream()
-                    .limit(MOST_EXAMPLES)
-                    .forEach(number ->
-                            example("missing", series.of() + " " + new RowId(series.table(), series.writer(), number)));
+                    .limit(Examples.LIMIT)
+                    .forEach(number -> examples.add(
+                            "missing", series.of() + " " + new RowId(series.table(), series.writer(), number)));
         }
-        return new Counts(
-                committedCount,
-                read,
-                missing,
-                duplicated,
-                phantoms,
-                orderViolations,
-                examples.values().stream().flatMap(List::stream).toList());
+        return new Counts(committedCount, read, missing, duplicated, phantoms, orderViolations, examples.all());
     }
 
     /** A cancellation stands behind its command, which stands where it stands; rows of a key stand in the order of their numbers. */
@@ -104,14 +93,7 @@ public final class Tally {
         }
         if (wrong) {
             orderViolations++;
-            example("out of order", of + " " + row + " at " + where);
-        }
-    }
-
-    private void example(String wrong, String what) {
-        List<String> ofKind = examples.computeIfAbsent(wrong, kind -> new ArrayList<>());
-        if (ofKind.size() < MOST_EXAMPLES) {
-            ofKind.add(wrong + ": " + what);
+            examples.add("out of order", of + " " + row + " at " + where);
         }
     }
 

@@ -2,96 +2,80 @@ package io.tailrace.proof.count;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Kind;
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.proof.count.Tally.Of;
 import io.tailrace.proof.load.RowId;
+import io.tailrace.proof.load.Workload;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
+import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** A plain consumer that reads what is committed in the raw topics, from their beginning, once. Not thread-safe. */
-public final class Witness implements AutoCloseable {
+/** Feeds a {@link Tally} from the tables and the raw topics, after all writers have stopped. Not thread-safe. */
+public final class Witness {
 
-    private static final Duration POLL = Duration.ofMillis(100);
+    /** No writer has this number. */
+    private static final int MARKER_WRITER = 999;
 
-    private final KafkaConsumer<byte[], byte[]> consumer;
-    private final Tally tally;
+    private final Tally tally = new Tally();
+    private final Sql sql;
+    private final TopicScan scan;
 
-    /** A reader that tells a tally. */
-    public Witness(String bootstrapServers, List<String> topics, Tally tally) {
-        this.tally = tally;
-        consumer = new KafkaConsumer<>(
-                Map.of(
-                        ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers,
-                        ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed",
-                        ConsumerConfig.MAX_POLL_RECORDS_CONFIG, "10000"),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer());
-        List<TopicPartition> partitions = topics.stream()
-                .flatMap(topic -> consumer.partitionsFor(topic).stream())
-                .map(info -> new TopicPartition(info.topic(), info.partition()))
-                .toList();
-        consumer.assign(partitions);
-        consumer.seekToBeginning(partitions);
+    /** Reads the tables. Each cancellation counts as a record of its own. */
+    public Witness(Sql sql, TopicScan scan) throws SQLException {
+        this.sql = sql;
+        this.scan = scan;
+        readTable("tailrace.outbox", Of.ROW);
+        readTable(Workload.EMITTED, Of.ROW);
+        readTable("tailrace.internal_command", Of.ROW);
+        readTable("tailrace.internal_command WHERE status = 'CANCELLED'", Of.CANCELLATION);
     }
 
-    /** Reads until a row has come; false when so much time has passed without any. */
-    public boolean readUntil(RowId row, Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        String wanted = row.uuid().toString();
+    private void readTable(String rows, Of of) throws SQLException {
+        String query = "SELECT id FROM " + rows;
+        try (Connection connection = sql.connect()) {
+            connection.setAutoCommit(false);
+            Sql.forEach(connection, query, row -> row.getObject(1, UUID.class), id -> tally.committed(id, of));
+        }
+    }
+
+    /** Commits a marker row and reads until it arrives. Returns false if no record at all arrives for the length of the timeout. */
+    public boolean readToMarker(int number, Duration timeout) throws SQLException {
+        UUID marker = new RowId(RowId.Table.OUTBOX, MARKER_WRITER, number).uuid();
+        sql.execute("INSERT INTO tailrace.outbox (id, event_name, ordering_key) VALUES ('%s', 'proof.end', 'end')"
+                .formatted(marker));
+        tally.committed(marker, Of.ROW);
+        long deadline = System.nanoTime() + timeout.toNanos();
         boolean found = false;
         while (!found && System.nanoTime() - deadline < 0) {
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
-                deadline = System.nanoTime() + patience.toNanos();
-                found |= tell(record).equals(wanted);
+            for (ConsumerRecord<byte[], byte[]> record : scan.poll()) {
+                deadline = System.nanoTime() + timeout.toNanos();
+                found |= count(record).equals(marker.toString());
             }
         }
         return found;
     }
 
-    /** Reads what is there now and was not read yet. */
-    public void readToEnd() {
-        Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(5);
-        while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
-            consumer.poll(POLL).forEach(this::tell);
-            if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("the ends of the topics are not reached: " + ends);
-            }
-        }
+    public Counts readToEnd() {
+        scan.readToEnd(Duration.ofMinutes(5), this::count);
+        return tally.counts();
     }
 
-    @Override
-    public void close() {
-        consumer.close();
-    }
-
-    private String tell(ConsumerRecord<byte[], byte[]> record) {
-        String id = header(record, HeaderName.CE_ID).orElse("(without an id)");
-        boolean control = header(record, HeaderName.KIND)
-                .filter(Kind.CONTROL.text()::equals)
-                .isPresent();
+    private String count(ConsumerRecord<byte[], byte[]> record) {
+        String id = header(record, HeaderName.CE_ID);
+        Of of = header(record, HeaderName.KIND).equals(Kind.CONTROL.text()) ? Of.CANCELLATION : Of.ROW;
         String key = record.key() == null ? "" : new String(record.key(), StandardCharsets.UTF_8);
         tally.read(
-                id,
-                control ? Of.CANCELLATION : Of.ROW,
-                record.topic() + " " + key,
-                record.topic() + "-" + record.partition() + "@" + record.offset());
+                id, of, record.topic() + " " + key, record.topic() + "-" + record.partition() + "@" + record.offset());
         return id;
     }
 
-    private static Optional<String> header(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
+    private static String header(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
         Header header = record.headers().lastHeader(name.key());
-        return header == null || header.value() == null
-                ? Optional.empty()
-                : Optional.of(new String(header.value(), StandardCharsets.UTF_8));
+        return header == null || header.value() == null ? "(none)" : new String(header.value(), StandardCharsets.UTF_8);
     }
 }

@@ -3,11 +3,12 @@ package io.tailrace.proof.history;
 import io.tailrace.contract.record.Place;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Told first all rows, then, in any order, what became of them; deliveries of one place in the order of reading. Not thread-safe.
  */
 public final class History {
-
-    /** Of each kind of wrong. */
-    private static final int MOST_EXAMPLES = 5;
 
     /** What was seen of a row. */
     private static final class Seen {
@@ -51,7 +49,7 @@ public final class History {
     private final String name;
     private final Map<String, Seen> rows = new LinkedHashMap<>();
     private final List<Delivery> deliveries = new ArrayList<>();
-    private final Map<String, List<String>> examples = new TreeMap<>();
+    private Examples examples = new Examples();
     private long madeUp;
     private long orderViolations;
 
@@ -69,7 +67,7 @@ public final class History {
 
     /** A record of it stands where it belongs. */
     public void delivered(Delivery delivery) {
-        Seen seen = known(delivery.id(), "delivered to " + delivery.where());
+        Seen seen = known(delivery.id());
         if (seen == null) {
             return;
         }
@@ -82,7 +80,7 @@ public final class History {
 
     /** It was given up: a dead letter of it was written. */
     public void deadLettered(String id) {
-        Seen seen = known(id, "a dead letter");
+        Seen seen = known(id);
         if (seen != null) {
             seen.deadLetters++;
         }
@@ -90,15 +88,43 @@ public final class History {
 
     /** A dead letter of it was sent on its way again. */
     public void replayed(String id) {
-        Seen seen = known(id, "a replay");
+        Seen seen = known(id);
         if (seen != null) {
             seen.replays++;
         }
     }
 
-    /** What has come to light. */
+    /**
+     * Records the effects of commands as deliveries. Call it after all replays are recorded. A replayed command counts as late if a
+     * command of its key with a later place ran before it.
+     *
+     * @param ids command ids in the order of their effects
+     * @param places where each command became due
+     * @return the number of late commands
+     */
+    public int effects(List<String> ids, Map<String, Place> places) {
+        Map<String, Place> furthest = new HashMap<>();
+        Set<String> late = new HashSet<>();
+        for (String id : ids) {
+            Seen seen = rows.get(id);
+            Place place = places.get(id);
+            if (seen == null || seen.row.key() == null || place == null) {
+                continue;
+            }
+            Place before = furthest.get(seen.row.key());
+            if (before == null || before.compareTo(place) < 0) {
+                furthest.put(seen.row.key(), place);
+            } else if (seen.replays > 0) {
+                late.add(id);
+            }
+        }
+        ids.forEach(id -> delivered(new Delivery(id, "its effect", places.get(id), "replay", late.contains(id))));
+        return late.size();
+    }
+
+    /** Checks both rules. */
     public Findings findings() {
-        examples.clear();
+        examples = new Examples();
         orderViolations = 0;
         long missing = 0;
         long duplicated = 0;
@@ -106,10 +132,10 @@ public final class History {
             int places = seen.places();
             if (places < 1 && !(places == 0 && seen.row.mayWait())) {
                 missing++;
-                example("missing", describe(seen));
+                examples.add(name + ", missing", describe(seen));
             } else if (places > 1) {
                 duplicated += places - 1;
-                example("doubled", describe(seen));
+                examples.add(name + ", doubled", describe(seen));
             }
         }
         checkOrder();
@@ -121,7 +147,7 @@ public final class History {
                 missing,
                 duplicated + madeUp,
                 orderViolations,
-                examples.values().stream().flatMap(List::stream).toList());
+                examples.all());
     }
 
     private void checkOrder() {
@@ -157,12 +183,12 @@ public final class History {
 
     private void violation(Delivery delivery, String how) {
         orderViolations++;
-        example(
-                "out of order",
+        examples.add(
+                name + ", out of order",
                 "%s with place %s at %s %s".formatted(delivery.id(), delivery.place(), delivery.where(), how));
     }
 
-    private @Nullable Seen known(String id, String what) {
+    private @Nullable Seen known(String id) {
         Seen seen = rows.get(id);
         if (seen == null) {
             madeUp++;
@@ -173,12 +199,5 @@ public final class History {
     private static String describe(Seen seen) {
         return "%s of key %s: %d times delivered, %d dead letters, %d replays"
                 .formatted(seen.row.id(), seen.row.key(), seen.delivered, seen.deadLetters, seen.replays);
-    }
-
-    private void example(String wrong, String what) {
-        List<String> ofKind = examples.computeIfAbsent(wrong, kind -> new ArrayList<>());
-        if (ofKind.size() < MOST_EXAMPLES) {
-            ofKind.add("%s, %s: %s".formatted(name, wrong, what));
-        }
     }
 }

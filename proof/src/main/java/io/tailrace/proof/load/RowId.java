@@ -39,6 +39,13 @@ public record RowId(Table table, int writer, int number) {
         return Optional.of(new RowId(Table.values()[table], (int) high & WRITER_MASK, (int) number));
     }
 
+    /** The number in the id of a committed row. */
+    public static int numberOf(String id) {
+        return of(UUID.fromString(id))
+                .orElseThrow(() -> new IllegalStateException("no writer wrote row " + id))
+                .number();
+    }
+
     @Override
     public String toString() {
         return uuid() + " (row " + number + " of writer " + writer + ")";

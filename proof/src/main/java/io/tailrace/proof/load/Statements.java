@@ -1,13 +1,14 @@
 package io.tailrace.proof.load;
 
+import static io.tailrace.embedded.harness.Sql.execute;
+
 import io.tailrace.proof.load.RowId.Table;
+import io.tailrace.proof.load.Workload.Did;
 import java.io.IOException;
 import java.io.StringReader;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -37,13 +38,15 @@ final class Statements {
      */
     private static final String COPIED = "(id, event_name, ordering_key, payload, occurred_at)";
 
-    private final Workload workload;
+    private final Writers writers;
+    private final EnumCounts<Did> counts;
     private final int writer;
     private final Random random;
     private final int[] next = new int[Table.values().length];
 
-    Statements(Workload workload, int writer, Random random) {
-        this.workload = workload;
+    Statements(Writers writers, EnumCounts<Did> counts, int writer, Random random) {
+        this.writers = writers;
+        this.counts = counts;
         this.writer = writer;
         this.random = random;
     }
@@ -69,15 +72,10 @@ final class Statements {
 
     void insert(Connection connection) throws SQLException {
         String sql = "INSERT INTO tailrace.outbox " + COLUMNS + " VALUES (?::uuid, 'proof.row', ?, ?::json)";
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            RowId row = take(Table.OUTBOX);
-            statement.setString(1, row.uuid().toString());
-            statement.setString(2, key(row));
-            statement.setString(3, payload(row));
-            statement.executeUpdate();
-        }
-        workload.count(Did.INSERTS);
-        workload.used(1);
+        RowId row = take(Table.OUTBOX);
+        execute(connection, sql, row.uuid(), key(row), payload(row));
+        counts.add(Did.INSERTS);
+        writers.used(1);
     }
 
     void insertMany(Connection connection, int rows) throws SQLException {
@@ -87,8 +85,8 @@ final class Statements {
             values.add("('%s', 'proof.row', '%s', '%s')".formatted(row.uuid(), key(row), payload(row)));
         }
         execute(connection, "INSERT INTO tailrace.outbox " + COLUMNS + " VALUES " + String.join(",", values));
-        workload.count(Did.MULTI_ROW_INSERTS);
-        workload.used(rows);
+        counts.add(Did.MULTI_ROW_INSERTS);
+        writers.used(rows);
     }
 
     void copy(Connection connection) throws SQLException, IOException {
@@ -106,8 +104,8 @@ final class Statements {
                 .unwrap(PGConnection.class)
                 .getCopyAPI()
                 .copyIn("COPY tailrace.outbox " + COPIED + " FROM STDIN", new StringReader(lines.toString()));
-        workload.count(large ? Did.COPIES_OF_TEN_THOUSAND : Did.COPIES);
-        workload.used(rows);
+        counts.add(large ? Did.COPIES_OF_10000 : Did.COPIES);
+        writers.used(rows);
     }
 
     private void savepoint(Connection connection) throws SQLException {
@@ -116,7 +114,7 @@ final class Statements {
         insertMany(connection, 3);
         if (random.nextInt(4) > 0) {
             connection.rollback(savepoint);
-            workload.count(Did.SAVEPOINTS_ROLLED_BACK);
+            counts.add(Did.SAVEPOINTS_ROLLED_BACK);
         } else {
             connection.releaseSavepoint(savepoint);
         }
@@ -137,11 +135,11 @@ final class Statements {
                     .formatted(key(row), payload(row), row.uuid()));
         }
         execute(connection, "INSERT INTO " + Workload.EMITTED + " (id) VALUES " + String.join(",", calls));
-        workload.count(Did.EVENTS_EMITTED);
-        workload.used(events);
+        counts.add(Did.EVENTS_EMITTED);
+        writers.used(events);
         if (random.nextInt(4) == 0) {
             connection.rollback(savepoint);
-            workload.count(Did.SAVEPOINTS_ROLLED_BACK);
+            counts.add(Did.SAVEPOINTS_ROLLED_BACK);
         }
     }
 
@@ -152,7 +150,7 @@ final class Statements {
         execute(
                 connection,
                 "SELECT pg_logical_emit_message(%s, '%s', 'of somebody else')".formatted(transactional, prefix));
-        workload.count(Did.MESSAGES);
+        counts.add(Did.MESSAGES);
     }
 
     /** A command, and sometimes its cancellation in the same transaction: two records, the second of a logical message. */
@@ -163,12 +161,12 @@ final class Statements {
                 "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload, run_at)"
                         + " VALUES ('%s', 'prove', '%s', '%s', now() + interval '1 hour')"
                                 .formatted(row.uuid(), key(row), payload(row)));
-        workload.count(Did.COMMANDS);
-        workload.used(1);
+        counts.add(Did.COMMANDS);
+        writers.used(1);
         if (random.nextInt(3) == 0) {
             execute(connection, "SELECT tailrace.cancel_command('" + row.uuid() + "')");
-            workload.count(Did.CANCELLATIONS);
-            workload.used(1);
+            counts.add(Did.CANCELLATIONS);
+            writers.used(1);
         }
     }
 
@@ -182,11 +180,5 @@ final class Statements {
 
     private static String payload(RowId row) {
         return "{\"number\": " + row.number() + "}";
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 }

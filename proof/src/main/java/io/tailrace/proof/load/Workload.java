@@ -1,88 +1,115 @@
 package io.tailrace.proof.load;
 
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Wait;
+import java.io.IOException;
+import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.util.EnumMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Random;
 
 /**
- * Writers side by side, each with its own connection and its own ordering keys. They write as many rows as they are allowed, so that an
- * engine that starts anew all the time keeps up. Thread-safe.
+ * A writer of the engine's proof, with its own ordering keys. Its rows are numbered in commit order. If the reply to a commit is lost,
+ * the tables tell the outcome at the end.
  */
-public final class Workload implements AutoCloseable {
+public final class Workload implements Writers.Writer {
 
-    /** The table, made by the caller, that takes the ids of events that leave no row. */
+    /** The table with the ids of events that are logical messages and leave no outbox row. */
     public static final String EMITTED = "proof_emitted";
 
-    /** Side by side. */
-    public static final int WRITERS = 8;
+    private static final int WRITERS = 8;
+    private static final int LONGEST_PAUSE_MS = 15;
+    private static final int IDLE_MS = 3;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
-
-    private final AtomicLong allowance = new AtomicLong();
-    private final Map<Did, AtomicLong> did = new EnumMap<>(Did.class);
-    private final Writers writers = new Writers(PATIENCE);
-
-    /** Starts the writers; they wait until they are allowed rows. */
-    public Workload(String jdbcUrl, WorkloadKind kind, long seed) {
-        for (Did each : Did.values()) {
-            did.put(each, new AtomicLong());
-        }
-        writers.start(WRITERS, writer -> new Writer(this, jdbcUrl, kind, writer, seed).run());
+    /** What the writers count. */
+    enum Did {
+        COMMITS,
+        ROLLBACKS,
+        TWO_PHASE_COMMITS,
+        SAVEPOINTS_ROLLED_BACK,
+        INSERTS,
+        MULTI_ROW_INSERTS,
+        COPIES,
+        COPIES_OF_10000,
+        MESSAGES,
+        EVENTS_EMITTED,
+        COMMANDS,
+        CANCELLATIONS,
+        LOST_CONNECTIONS
     }
 
-    /** Lets them write so many more rows, one transaction more or less. */
-    public void allow(int rows) {
-        allowance.addAndGet(rows);
+    private final Writers writers;
+    private final EnumCounts<Did> counts;
+    private final WorkloadKind kind;
+    private final Random random;
+    private final Statements statements;
+    private final String preparedPrefix;
+    private int prepared;
+
+    private Workload(Writers writers, EnumCounts<Did> counts, WorkloadKind kind, int number, Random random) {
+        this.writers = writers;
+        this.counts = counts;
+        this.kind = kind;
+        this.random = random;
+        this.statements = new Statements(writers, counts, number, random);
+        this.preparedPrefix = "proof-" + number + "-";
     }
 
-    /** Lets them write so many rows unless they have not yet written what they may. */
-    public void trickle(int rows) {
-        if (allowance.get() <= 0 || allowance.get() < rows) {
-            allow(rows);
-        }
+    /** Starts the writers, which wait for an allowance. Returns their live counts. */
+    public static EnumCounts<?> start(Sql sql, Writers writers, WorkloadKind kind) throws SQLException {
+        sql.execute("CREATE TABLE " + EMITTED + " (id uuid)");
+        EnumCounts<Did> counts = new EnumCounts<>(Did.class);
+        writers.start(WRITERS, (number, random) -> new Workload(writers, counts, kind, number, random));
+        return counts;
     }
 
-    /** What they have done so far, by name. */
-    public Map<String, Long> wrote() {
-        Map<String, Long> wrote = new LinkedHashMap<>();
-        did.forEach((what, count) -> wrote.put(what.key(), count.get()));
-        return wrote;
-    }
-
-    /** @throws SQLException what ended a writer that had no reason to end */
-    public void requireHealthy() throws SQLException {
-        writers.requireHealthy();
-    }
-
-    /** Lets every writer end its transaction: none is left open or prepared. The server must be up. */
     @Override
-    public void close() {
-        writers.close();
-    }
-
-    boolean isEnding() {
-        return writers.isEnding();
-    }
-
-    boolean isAllowed() {
-        return allowance.get() > 0;
-    }
-
-    void used(int rows) {
-        allowance.addAndGet(-rows);
-    }
-
-    void count(Did what) {
-        AtomicLong count = did.get(what);
-        if (count != null) {
-            count.incrementAndGet();
+    public void step(Connection connection) throws SQLException, IOException {
+        if (writers.allowance() <= 0) {
+            Wait.millis(IDLE_MS);
+            return;
+        }
+        int more = kind == WorkloadKind.SINGLE ? 0 : random.nextInt(kind == WorkloadKind.COPY ? 3 : 5);
+        for (int i = 0; i <= more; i++) {
+            switch (kind) {
+                case SINGLE -> statements.insert(connection);
+                case COPY -> statements.copy(connection);
+                case MIXED -> statements.any(connection);
+            }
+            // Lets other writers commit in between.
+            Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
+        }
+        int ending = random.nextInt(kind == WorkloadKind.SINGLE ? 20 : 10);
+        if (ending == 0) {
+            connection.rollback();
+            counts.add(Did.ROLLBACKS);
+        } else if (ending == 1) {
+            String id = preparedPrefix + ++prepared;
+            Sql.execute(connection, "PREPARE TRANSACTION '" + id + "'");
+            connection.setAutoCommit(true);
+            Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
+            commitPrepared(connection, id);
+        } else {
+            connection.commit();
+            counts.add(Did.COMMITS);
         }
     }
 
-    void failed(Throwable cause) {
-        writers.failed(cause);
+    /** Commits the transactions that are still prepared, as a transaction manager does after a crash. */
+    @Override
+    public void recover(Connection connection) throws SQLException {
+        String query = "SELECT gid FROM pg_prepared_xacts WHERE starts_with(gid, '" + preparedPrefix + "')";
+        for (String id : Sql.list(connection, query, row -> row.getString(1))) {
+            commitPrepared(connection, id);
+        }
+    }
+
+    @Override
+    public void connectionLost(SQLException cause) {
+        counts.add(Did.LOST_CONNECTIONS);
+    }
+
+    private void commitPrepared(Connection connection, String id) throws SQLException {
+        Sql.execute(connection, "COMMIT PREPARED '" + id + "'");
+        counts.add(Did.TWO_PHASE_COMMITS);
     }
 }

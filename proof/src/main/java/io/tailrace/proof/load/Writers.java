@@ -1,76 +1,103 @@
 package io.tailrace.proof.load;
 
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Threads;
+import io.tailrace.embedded.harness.Wait;
+import java.io.IOException;
+import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 
-/** Threads that write side by side until they are to end, and what ended one of them too early. Thread-safe. */
+/** Concurrent writer threads. They share an allowance of rows, so that parts that restart all the time can keep up. Thread-safe. */
 public final class Writers implements AutoCloseable {
 
-    private final Duration patience;
-    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private final List<Thread> threads = new ArrayList<>();
-    private volatile boolean ending;
+    private static final int RECONNECT_MS = 50;
 
-    /** @param patience how long {@link #close} waits for the last transactions */
-    public Writers(Duration patience) {
-        this.patience = patience;
+    private final Threads threads = new Threads();
+    private final AtomicLong allowance = new AtomicLong();
+    private final Sql sql;
+    private final long seed;
+
+    /** The work of one thread. */
+    public interface Writer {
+        /** Writes at most one transaction. Auto-commit is off. */
+        void step(Connection connection) throws SQLException, IOException;
+
+        /** Cleans up after an earlier session. Runs in auto-commit mode after each connect, and once after the stop. */
+        default void recover(Connection connection) throws SQLException {}
+
+        /** The writer reconnects unless this throws. */
+        default void connectionLost(SQLException cause) throws SQLException {}
     }
 
-    /**
-     * Starts them; to be called once, by whoever closes them.
-     *
-     * @param write what one does, by its number, until {@link #isEnding}
-     */
-    public void start(int count, IntConsumer write) {
+    public Writers(Sql sql, long seed) {
+        this.sql = sql;
+        this.seed = seed;
+    }
+
+    /** Starts the threads. The factory gets each writer's number and its random generator. */
+    public void start(int count, BiFunction<Integer, Random, Writer> factory) {
         for (int i = 0; i < count; i++) {
-            int writer = i;
-            Thread thread = new Thread(() -> write.accept(writer), "proof-writer-" + i);
-            thread.setDaemon(true);
-            threads.add(thread);
-            thread.start();
+            Writer writer = factory.apply(i, new Random(seed * count + i));
+            threads.start("proof-writer-" + i, () -> run(writer));
         }
     }
 
-    /** Whether they are to end. */
-    public boolean isEnding() {
-        return ending;
+    private void run(Writer writer) throws SQLException, IOException {
+        while (threads.isRunning()) {
+            try (Connection connection = sql.connect()) {
+                writer.recover(connection);
+                while (threads.isRunning()) {
+                    connection.setAutoCommit(false);
+                    writer.step(connection);
+                }
+            } catch (SQLException e) {
+                // 08: connection errors. 57P: the server shuts down, crashes or starts.
+                if (!String.valueOf(e.getSQLState()).matches("(08|57P).*")) {
+                    throw e;
+                }
+                writer.connectionLost(e);
+                Wait.millis(RECONNECT_MS);
+            }
+        }
+        try (Connection connection = sql.connect()) {
+            writer.recover(connection);
+        }
     }
 
-    /** One of them ends, and had no reason to. */
-    public void failed(Throwable cause) {
-        failure.compareAndSet(null, cause);
+    /** Checks the writers' health and allows more rows. A transaction may overdraw the allowance. */
+    public void allow(int rows) throws SQLException {
+        requireHealthy();
+        allowance.addAndGet(rows);
     }
 
-    /** @throws SQLException what ended a writer that had no reason to end */
+    public void used(int rows) {
+        allowance.addAndGet(-rows);
+    }
+
+    public long allowance() {
+        return allowance.get();
+    }
+
+    /** @throws SQLException if a writer failed */
     public void requireHealthy() throws SQLException {
-        Throwable failed = failure.get();
-        if (failed != null) {
-            throw new SQLException("a writer failed: " + failed, failed);
+        try {
+            threads.requireHealthy();
+        } catch (IllegalStateException e) {
+            throw new SQLException("a writer failed: " + e.getCause(), e);
         }
     }
 
-    /** Lets every writer end its transaction: none is left open or prepared. The server must be up. */
+    /** Stops the writers and checks their health. No transaction stays open or prepared. The server must be up. */
+    public void finish() throws SQLException {
+        close();
+        requireHealthy();
+    }
+
     @Override
     public void close() {
-        ending = true;
-        long deadline = System.nanoTime() + patience.toNanos();
-        for (Thread thread : threads) {
-            try {
-                thread.join(Math.max(
-                        1, Duration.ofNanos(deadline - System.nanoTime()).toMillis()));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
-            }
-            if (thread.isAlive()) {
-                failed(new IllegalStateException(
-                        thread.getName() + " has not ended its transaction within " + patience));
-            }
-        }
+        threads.close();
     }
 }

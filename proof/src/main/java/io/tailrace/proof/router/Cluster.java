@@ -1,19 +1,18 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.broker.ClientSettings;
+import static io.tailrace.broker.Ask.await;
+
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.proof.ProofStuck;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.RouterSite;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -24,27 +23,26 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** What the proof does to the broker and asks of it. Not thread-safe. */
-final class Cluster implements AutoCloseable {
+final class Cluster {
 
     private static final int SMALL_BYTES = 2_500;
-    private static final Duration LOOK = Duration.ofMillis(20);
     private static final Duration STANDS_STILL = Duration.ofMillis(80);
-    private static final Duration CLOSE = Duration.ofSeconds(1);
 
+    private final Testbed bed;
     private final Admin admin;
     private final TailraceConfig config;
     private final TopicCatalog catalog;
 
-    Cluster(TailraceConfig config) {
-        this.config = config;
+    Cluster(Testbed bed) {
+        this.bed = bed;
+        this.config = bed.config;
         this.catalog = new TopicCatalog(config.topicNames(), config.topics());
-        this.admin = Admin.create(ClientSettings.admin(config.kafka()));
+        this.admin = bed.admin;
     }
 
     /** All that the router reads and writes; one destination takes small records only. */
@@ -53,7 +51,7 @@ final class Cluster implements AutoCloseable {
         for (String segment : List.of(RouterSite.SHOP, RouterSite.SMALL, RouterSite.OLD, RouterSite.AWAY)) {
             all.add(catalog.destination(RouterSite.topic(segment)));
         }
-        create(all);
+        bed.createTopics(all);
         set(RouterSite.topic(RouterSite.SMALL), SMALL_BYTES);
     }
 
@@ -67,14 +65,13 @@ final class Cluster implements AutoCloseable {
     }
 
     void createAway() {
-        create(List.of(catalog.destination(RouterSite.topic(RouterSite.AWAY))));
+        bed.createTopics(List.of(catalog.destination(RouterSite.topic(RouterSite.AWAY))));
     }
 
     /** How many partitions of the router's topics an instance has. */
     int owned(String instance) {
         String group = config.namespace().routerApplicationId();
-        return await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
-                .flatMap(description -> description.members().stream())
+        return bed.members(group).stream()
                 .filter(member -> member.groupInstanceId()
                         .filter(id -> id.startsWith(group + "." + instance + "-"))
                         .isPresent())
@@ -83,15 +80,10 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Returns when an instance has some partitions, or others have none. */
-    void awaitOwned(String instance, String nobody, Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        while (owned(instance) == 0 || (!nobody.isEmpty() && owned(nobody) > 0)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new ProofStuck(
-                        "partitions have not gone to router %s within %d s".formatted(instance, patience.toSeconds()));
-            }
-            LockSupport.parkNanos(LOOK.toNanos());
-        }
+    void awaitOwned(String instance, String nobody) {
+        boolean moved =
+                Wait.until(bed.timeout, 20, () -> owned(instance) > 0 && (nobody.isEmpty() || owned(nobody) == 0));
+        bed.require(moved, "partitions have not gone to router " + instance);
     }
 
     /** Whether records stand at a destination that are not committed and do not become so: whoever sent them stands still. */
@@ -104,11 +96,6 @@ final class Cluster implements AutoCloseable {
         LockSupport.parkNanos(STANDS_STILL.toNanos());
         Map<TopicPartition, Long> later = ends(IsolationLevel.READ_COMMITTED);
         return open(later).stream().anyMatch(each -> open.contains(each) && end(later, each) == end(committed, each));
-    }
-
-    @Override
-    public void close() {
-        admin.close(CLOSE);
     }
 
     private List<TopicPartition> open(Map<TopicPartition, Long> committed) {
@@ -133,26 +120,11 @@ final class Cluster implements AutoCloseable {
         return ends;
     }
 
-    private void create(List<TopicSpec> specs) {
-        new TopicKeeper(admin, config.kafka().bootstrapServers(), true).ensure(specs);
-    }
-
     private void set(String topic, int maxMessageBytes) {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         ConfigEntry entry = new ConfigEntry(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(maxMessageBytes));
         await(admin.incrementalAlterConfigs(
                         Map.of(resource, List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET))))
                 .all());
-    }
-
-    private static <T> T await(KafkaFuture<T> answer) {
-        try {
-            return answer.get(1, TimeUnit.MINUTES);
-        } catch (ExecutionException | java.util.concurrent.TimeoutException failed) {
-            throw new ProofStuck("the broker does not answer", failed);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new ProofStuck("interrupted while asking the broker", e);
-        }
     }
 }

@@ -1,7 +1,6 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.proof.ProofStuck;
-import io.tailrace.proof.router.Hand.Event;
+import io.tailrace.proof.Testbed;
 import io.tailrace.proof.router.Sightings.Of;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,15 +24,15 @@ final class HotKey {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
     private static final String KEY = "hot";
 
-    private final Hand hand;
+    private final Events events;
     private final Sightings sightings;
-    private final Duration patience;
+    private final Testbed bed;
     private int next;
 
-    HotKey(Hand hand, Sightings sightings, Duration patience) {
-        this.hand = hand;
+    HotKey(Events events, Sightings sightings, Testbed bed) {
+        this.events = events;
         this.sightings = sightings;
-        this.patience = patience;
+        this.bed = bed;
     }
 
     /** Returns when all of it is delivered or has died. */
@@ -41,19 +40,16 @@ final class HotKey {
         // Whatever comes first is slower than all that follows.
         others(MEASURED.dividedBy(3));
         Map<String, Long> before = others(MEASURED);
-        List<Event> events = new ArrayList<>();
-        for (int i = 0; i < POISONS; i++) {
-            events.add(new Event(Names.VOID, KEY));
+        List<String> hot = new ArrayList<>();
+        for (int i = 0; i < POISONS + ROWS_BEHIND; i++) {
+            hot.add(events.insert(i < POISONS ? Names.VOID : Names.SHOP, KEY));
         }
-        for (int i = 0; i < ROWS_BEHIND; i++) {
-            events.add(new Event(Names.SHOP, KEY));
-        }
-        List<String> hot = hand.commit(events);
+        events.commit();
         Map<String, Long> during = others(MEASURED);
         boolean wasBlocked = sightings.of(Of.DELIVERED, hot).isEmpty()
                 && !sightings.of(Of.FAILED, hot).isEmpty();
         // Who has no end is missing in the end; that is counted later.
-        sightings.awaitEnds(hot, patience);
+        sightings.await(Of.ENDED, hot);
         return new Latency(p99(before), p99(during), wasBlocked);
     }
 
@@ -63,7 +59,8 @@ final class HotKey {
         long end = System.nanoTime() + length.toNanos();
         while (System.nanoTime() - end < 0) {
             String key = "other/" + next++ % OTHER_KEYS;
-            String id = hand.commit(List.of(new Event(Names.SHOP, key))).get(0);
+            String id = events.insert(Names.SHOP, key);
+            events.commit();
             committed.put(id, System.nanoTime());
             LockSupport.parkNanos(PAUSE_NANOS);
         }
@@ -71,9 +68,7 @@ final class HotKey {
     }
 
     private double p99(Map<String, Long> committed) {
-        if (!sightings.await(Of.DELIVERED, committed.keySet(), patience)) {
-            throw new ProofStuck("other keys do not flow within " + patience.toSeconds() + " s");
-        }
+        bed.require(sightings.await(Of.DELIVERED, committed.keySet()), "other keys do not flow");
         return Latency.p99Ms(sightings.of(Of.DELIVERED, committed.keySet()).stream()
                 .map(each -> each.atNanos() - committed.getOrDefault(each.id(), each.atNanos()))
                 .toList());

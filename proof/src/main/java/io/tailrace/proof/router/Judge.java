@@ -4,8 +4,10 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.proof.history.Delivery;
+import io.tailrace.proof.history.Examples;
 import io.tailrace.proof.history.Findings;
 import io.tailrace.proof.history.History;
+import io.tailrace.proof.router.RouterResult.Evidence;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,8 +25,6 @@ import java.util.stream.Collectors;
  * copies on the audit feed, commands that became due, and what they have done.
  */
 final class Judge {
-
-    private static final int MOST_EXAMPLES = 5;
 
     private final Stored stored;
     private final List<Sighting> seen;
@@ -102,9 +102,7 @@ final class Judge {
                 early.add("due command, early: %s".formatted(each));
             }
         }
-        return history.findings()
-                .and(new Findings(
-                        0, 0, 0, 0, 0, 0, early.size(), early.subList(0, Math.min(MOST_EXAMPLES, early.size()))));
+        return history.findings().and(new Findings(0, 0, 0, 0, 0, 0, early.size(), Examples.first(early)));
     }
 
     /**
@@ -123,37 +121,9 @@ final class Judge {
                 history.deadLettered(each.id());
             }
         }
-        Set<String> late = late(effects, Set.copyOf(replayed), places);
         replayed.forEach(history::replayed);
-        effects.forEach(
-                id -> history.delivered(new Delivery(id, "its effect", places.get(id), "replay", late.contains(id))));
+        history.effects(effects, places);
         return history.findings();
-    }
-
-    /** A replayed command is late if one of its key with a later place was done before it; one that is not has to keep its place. */
-    private Set<String> late(List<String> effects, Set<String> replayed, Map<String, Place> places) {
-        Map<String, String> keys = new HashMap<>();
-        stored.commands().forEach(command -> {
-            if (command.key() != null) {
-                keys.put(command.id(), command.key());
-            }
-        });
-        Map<String, Place> furthest = new HashMap<>();
-        Set<String> late = new HashSet<>();
-        for (String id : effects) {
-            String key = keys.get(id);
-            Place place = places.get(id);
-            if (key == null || place == null) {
-                continue;
-            }
-            Place before = furthest.get(key);
-            if (before == null || before.compareTo(place) < 0) {
-                furthest.put(key, place);
-            } else if (replayed.contains(id)) {
-                late.add(id);
-            }
-        }
-        return late;
     }
 
     /**
@@ -165,7 +135,8 @@ final class Judge {
     Evidence evidence(List<String> effects, List<String> unfinished) {
         Set<String> done = Set.copyOf(effects);
         Set<String> waited = stored.events().stream()
-                .filter(event -> event.name().equals(Names.AWAY) && !Outages.isBefore(event.key()))
+                .filter(event -> event.name().equals(Names.AWAY)
+                        && !String.valueOf(event.key()).startsWith(Names.BEFORE_OUTAGE))
                 .map(Stored.Event::id)
                 .collect(Collectors.toSet());
         return new Evidence(

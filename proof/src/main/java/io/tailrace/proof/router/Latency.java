@@ -1,6 +1,9 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.proof.Verdict;
 import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * From a commit in PostgreSQL until a reader of committed records has the row, p99 over all other keys.
@@ -30,5 +33,17 @@ record Latency(double beforeMs, double duringMs, boolean wasBlocked) {
         }
         long p99 = sorted[Math.min(sorted.length - 1, (int) Math.ceil(sorted.length * 0.99) - 1)];
         return Math.round(p99 / 1e5) / 10.0;
+    }
+
+    void addTo(Verdict verdict) {
+        verdict.put("otherKeysP99Ms", new TreeMap<>(Map.of("before", beforeMs, "during", duringMs)));
+        if (!wasBlocked) {
+            verdict.gap("The hot key was not blocked while the others were measured: nothing is proved of them.");
+        }
+        if (!isFlat()) {
+            verdict.gap(
+                    "Other keys waited beside the hot one: p99 %.1f ms, %.1f ms before. At most %.0f times, or %.0f ms more."
+                            .formatted(duringMs, beforeMs, MOST_TIMES, MOST_MORE_MS));
+        }
     }
 }

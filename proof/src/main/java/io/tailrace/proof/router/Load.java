@@ -1,77 +1,49 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.child.Job;
+import io.tailrace.proof.load.Inserts;
 import io.tailrace.proof.load.Writers;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * Writers side by side, each with its own connection and its own ordering keys, at a pace that one router keeps up with. Most rows go to a
- * destination at once; some fail at first, some are poison, some wait for a topic that is away; some are commands, due now, soon
- * or long after. Thread-safe.
+ * A writer of the router's proof, with its own ordering keys, at a pace that one router keeps up with. Most rows are delivered at once.
+ * Some fail at first, become dead letters or wait for a deleted topic; some are commands.
  */
-final class Load implements AutoCloseable {
+record Load(int number, Random random, Inserts inserts) implements Writers.Writer {
 
     private static final int WRITERS = 4;
     private static final int KEYS_EACH = 15;
     private static final int MOST_ROWS = 8;
     private static final int LONGEST_PAUSE_MS = 100;
     private static final int LONGEST_RUN_AHEAD_MS = 4_000;
-    private static final long FAR_AHEAD_MS = TimeUnit.HOURS.toMillis(6);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private final String jdbcUrl;
-    private final long seed;
-    private final Writers writers = new Writers(PATIENCE);
-
-    Load(String jdbcUrl, long seed) {
-        this.jdbcUrl = jdbcUrl;
-        this.seed = seed;
+    static void start(Writers writers) {
+        writers.start(WRITERS, (number, random) -> new Load(number, random, new Inserts(number)));
     }
 
-    /** Begins. */
-    Load start() {
-        writers.start(WRITERS, this::write);
-        return this;
-    }
-
-    /** @throws SQLException what ended a writer that had no reason to end */
-    void requireHealthy() throws SQLException {
-        writers.requireHealthy();
-    }
-
-    /** Every writer ends its transaction. */
     @Override
-    public void close() {
-        writers.close();
-    }
-
-    private void write(int writer) {
-        Random random = new Random(seed * WRITERS + writer);
-        Inserts inserts = new Inserts(writer);
-        try (Connection connection = DriverManager.getConnection(jdbcUrl)) {
-            connection.setAutoCommit(false);
-            while (!writers.isEnding()) {
-                for (int rows = 1 + random.nextInt(MOST_ROWS); rows > 0; rows--) {
-                    row(connection, inserts, random, writer + "/" + random.nextInt(KEYS_EACH));
-                }
-                if (random.nextInt(12) == 0) {
-                    connection.rollback();
-                } else {
-                    connection.commit();
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(LONGEST_PAUSE_MS)));
-            }
-        } catch (SQLException | RuntimeException e) {
-            writers.failed(e);
+    public void step(Connection connection) throws SQLException {
+        for (int rows = 1 + random.nextInt(MOST_ROWS); rows > 0; rows--) {
+            row(connection, number + "/" + random.nextInt(KEYS_EACH));
         }
+        if (random.nextInt(12) == 0) {
+            connection.rollback();
+        } else {
+            connection.commit();
+        }
+        Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
     }
 
-    private static void row(Connection connection, Inserts inserts, Random random, String key) throws SQLException {
+    /** This proof has no database outage. */
+    @Override
+    public void connectionLost(SQLException cause) throws SQLException {
+        throw cause;
+    }
+
+    private void row(Connection connection, String key) throws SQLException {
         int choice = random.nextInt(200);
         if (choice < 138) {
             inserts.event(connection, Names.SHOP, key, false);
@@ -83,7 +55,7 @@ final class Load implements AutoCloseable {
             // Keys of their own: the others are to flow.
             inserts.event(connection, Names.AWAY, random.nextBoolean() ? "away/" + key : null, false);
         } else if (choice < 198) {
-            command(connection, inserts, random, key);
+            command(connection, key);
         } else if (choice < 199) {
             inserts.event(connection, Names.VOID, key, false);
         } else {
@@ -92,18 +64,18 @@ final class Load implements AutoCloseable {
     }
 
     /** Those of a key are due at once: only then is the order in which they become due that of their commits. */
-    private static void command(Connection connection, Inserts inserts, Random random, String key) throws SQLException {
+    private void command(Connection connection, String key) throws SQLException {
         int choice = random.nextInt(20);
         if (choice < 10) {
-            inserts.command(connection, key, 0, Work.Job.WELL);
+            inserts.command(connection, key, 0, Job.WELL);
         } else if (choice < 12) {
-            inserts.command(connection, key, 0, new Work.Job(1 + random.nextInt(2), false));
+            inserts.command(connection, key, 0, Job.failing(1 + random.nextInt(2)));
         } else if (choice < 19) {
-            inserts.command(connection, null, 1 + random.nextInt(LONGEST_RUN_AHEAD_MS), Work.Job.WELL);
+            inserts.command(connection, null, 1 + random.nextInt(LONGEST_RUN_AHEAD_MS), Job.WELL);
         } else if (random.nextBoolean()) {
-            inserts.command(connection, key, 0, new Work.Job(0, true));
+            inserts.command(connection, key, 0, new Job(0, 0, 0, Job.End.REJECTED));
         } else {
-            inserts.command(connection, null, FAR_AHEAD_MS, Work.Job.WELL);
+            inserts.command(connection, null, Inserts.FAR_AHEAD_MS, Job.WELL);
         }
     }
 }

@@ -23,8 +23,8 @@ final class Names {
     /** A dead letter for ever: no such name is one. */
     static final String NO_NAME = "no name at all";
 
-    /** Delivered at once, and an executor takes it from there. */
-    static final String COMMAND = "prove";
+    /** Starts the keys of rows that are delivered before their destination is deleted. */
+    static final String BEFORE_OUTAGE = "away/first/";
 
     private final Topics topics;
     private final Set<String> destinations;

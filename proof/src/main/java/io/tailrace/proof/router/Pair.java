@@ -1,107 +1,102 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.proof.ChildJvms;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.proof.Child;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.Parent;
+import io.tailrace.proof.child.RouterMain;
 import io.tailrace.proof.child.RouterSite;
 import io.tailrace.proof.child.RouterSite.Routes;
-import io.tailrace.proof.child.Site;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** The two instances that share the partitions, and the routes that both are to go by. Not thread-safe. */
-final class Pair implements AutoCloseable {
+/** The two routers, numbered 0 and 1, and their current routes. Not thread-safe. */
+final class Pair {
 
-    private static final List<String> NAMES = List.of("router-a", "router-b");
+    private static final String HEAP = "256m";
 
-    private final ChildJvms jvms;
-    private final List<RouterSite> sites;
-    private final RouterSettings settings;
-    private final List<@Nullable RouterChild> children = new ArrayList<>();
+    /** In these states a router has its partitions. */
+    private static final String[] RUNNING = {Health.State.READY.name(), Health.State.WAITING.name()};
+
+    private final Testbed bed;
+    private final Guarantee guarantee;
+    private final Map<Integer, Child> routers = new TreeMap<>();
     private Routes routes = new Routes(0, false, RouterSite.WAIT);
 
-    /** Nothing is started yet. */
-    Pair(ChildJvms jvms, Site site, Path directory, RouterSettings settings) {
-        this.jvms = jvms;
-        this.settings = settings;
-        this.sites = NAMES.stream()
-                .map(name -> new RouterSite(site, name, directory.resolve(name), settings.guarantee()))
-                .toList();
-        NAMES.forEach(name -> children.add(null));
-    }
-
-    /** Starts both, and returns when they run. */
-    void start() {
-        RouterChild.rehearse(jvms, sites.get(0), routes, settings.patience());
-        for (int i = 0; i < NAMES.size(); i++) {
-            startAgain(i);
-        }
+    /** Starts both routers and waits until they run. */
+    Pair(Testbed bed, Guarantee guarantee) {
+        this.bed = bed;
+        this.guarantee = guarantee;
+        start(0, bed.startArchiving(name(0), RouterMain.class, HEAP, arguments(0)));
+        requireRunning();
+        stop(0);
+        start(0);
+        start(1);
         requireRunning();
     }
 
-    int size() {
-        return NAMES.size();
-    }
-
     String name(int which) {
-        return NAMES.get(which);
+        return which == 0 ? "router-a" : "router-b";
     }
 
-    RouterChild get(int which) {
-        return Objects.requireNonNull(children.get(which), () -> NAMES.get(which) + " does not run");
+    Child get(int which) {
+        return Objects.requireNonNull(routers.get(which), () -> name(which) + " does not run");
     }
 
-    /** The routes of today. */
+    Collection<Child> running() {
+        return routers.values();
+    }
+
     Routes routes() {
         return routes;
     }
 
-    /** A deployment: all that run go on with other routes, and whoever starts begins with them. */
+    /** Reloads the running routers. Routers started later get these routes too. */
     void deploy(Routes next) {
         routes = next;
-        for (RouterChild each : children) {
-            if (each != null) {
-                each.reload(next);
-            }
-        }
+        running().forEach(router -> router.call(RouterMain.ROUTES + next.text()));
     }
 
-    /** It is gone, whoever has seen to that. */
-    void gone(int which) {
-        get(which).close();
-        children.set(which, null);
+    /** Sends SIGKILL. Returns whether the router ever had its partitions. */
+    boolean kill(int which) {
+        Child router = get(which);
+        router.kill();
+        routers.remove(which);
+        return Stream.of(RUNNING).anyMatch(router::hasReported);
     }
 
-    /** A JVM in which it can be started; it is in the pair only from {@link #startAgain(int, RouterChild)} on. */
-    RouterChild prepared(int which) {
-        return RouterChild.of(jvms, sites.get(which), settings.patience());
+    /** Stops a router gracefully. */
+    void stop(int which) {
+        get(which).send(RouterMain.CLOSE);
+        get(which).end();
+        routers.remove(which);
     }
 
-    /** Starts one that is gone, in a JVM that is ready. */
-    void startAgain(int which, RouterChild child) {
-        children.set(which, child);
-        child.start(routes);
+    /** Starts a JVM without starting the router in it. */
+    Child prepare(int which) {
+        return bed.start(name(which), RouterMain.class, HEAP, arguments(which));
     }
 
-    /** Starts one that is gone. */
-    void startAgain(int which) {
-        startAgain(which, prepared(which));
+    void start(int which) {
+        start(which, prepare(which));
     }
 
-    /** Returns when both run. */
+    void start(int which, Child prepared) {
+        routers.put(which, prepared);
+        prepared.require(Parent.UP);
+        prepared.send(RouterMain.START + routes.text());
+    }
+
     void requireRunning() {
-        for (int i = 0; i < NAMES.size(); i++) {
-            get(i).requireRunning();
-        }
+        running().forEach(router -> router.require(RUNNING));
     }
 
-    @Override
-    public void close() {
-        for (RouterChild each : children) {
-            if (each != null) {
-                each.close();
-            }
-        }
+    private List<String> arguments(int which) {
+        return new RouterSite(bed.site(), name(which), bed.directory.resolve(name(which)), guarantee).arguments();
     }
 }

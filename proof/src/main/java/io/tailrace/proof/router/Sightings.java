@@ -1,116 +1,108 @@
 package io.tailrace.proof.router;
 
 import io.tailrace.contract.record.Kind;
-import java.time.Duration;
+import io.tailrace.embedded.harness.Threads;
+import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.Testbed;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** Everything that was read so far, in the order of reading. Thread-safe. */
+/** All records read so far, in reading order. Thread-safe. */
 final class Sightings {
 
-    /** What was seen of one row where. */
+    /** What a record says about its row. */
     enum Of {
-        /** It stands where it belongs. */
         DELIVERED,
-        /** It has failed, and waits. */
+        /** The row failed and waits for a retry. */
         FAILED,
-        /** It has died. */
-        DEAD_LETTER
+        /** The row was delivered or became a dead letter. */
+        ENDED
     }
 
+    private record Key(Of what, String id) {}
+
+    private final Testbed bed;
     private final Names names;
     private final List<Sighting> all = new ArrayList<>();
-    private final Map<Of, Map<String, Sighting>> last = new HashMap<>();
-    private String failure = "";
+    private final Map<Key, Sighting> last = new ConcurrentHashMap<>();
+    private final List<Threads> readers = new CopyOnWriteArrayList<>();
 
-    Sightings(Names names) {
+    Sightings(Testbed bed, Names names) {
+        this.bed = bed;
         this.names = names;
-        for (Of of : Of.values()) {
-            last.put(of, new HashMap<>());
-        }
     }
 
-    synchronized void add(List<Sighting> fresh) {
-        for (Sighting each : fresh) {
-            all.add(each);
-            if (names.isDestination(each.topic())) {
-                of(Of.DELIVERED).put(each.id(), each);
-            } else if (names.isDeadLetters(each.topic())) {
-                if (each.hasValue()) {
-                    of(Of.DEAD_LETTER).put(each.id(), each);
+    /** Starts to read topics from their beginning, in the background. */
+    Reader read(List<String> topics) {
+        return new Reader(bed.scan(topics));
+    }
+
+    final class Reader implements AutoCloseable {
+        private final Threads thread = new Threads();
+        private final TopicScan scan;
+
+        private Reader(TopicScan scan) {
+            this.scan = scan;
+            readers.add(thread);
+            thread.start("proof-reader", () -> {
+                while (thread.isRunning()) {
+                    scan.poll().forEach(Sightings.this::add);
                 }
-            } else if (each.kind().filter(Kind.WAITING::equals).isPresent() && each.attempt() > 0) {
-                of(Of.FAILED).put(each.id(), each);
-            }
+            });
         }
-        notifyAll();
+
+        /** Stops the thread and reads the rest of what is committed now. */
+        void finish() {
+            thread.close();
+            thread.requireHealthy();
+            scan.readToEnd(bed.timeout, Sightings.this::add);
+        }
+
+        @Override
+        public void close() {
+            thread.close();
+            scan.close();
+        }
     }
 
-    /** The reader has ended, which it must not. */
-    synchronized void fail(Throwable cause) {
-        failure = String.valueOf(cause);
-        notifyAll();
+    private synchronized void add(ConsumerRecord<byte[], byte[]> record) {
+        Sighting seen = Sighting.of(record, System.nanoTime());
+        all.add(seen);
+        if (names.isDestination(seen.topic())) {
+            last.put(new Key(Of.DELIVERED, seen.id()), seen);
+            last.put(new Key(Of.ENDED, seen.id()), seen);
+        } else if (names.isDeadLetters(seen.topic()) && seen.hasValue()) {
+            last.put(new Key(Of.ENDED, seen.id()), seen);
+        } else if (seen.kind().filter(Kind.WAITING::equals).isPresent() && seen.attempt() > 0) {
+            last.put(new Key(Of.FAILED, seen.id()), seen);
+        }
     }
 
     synchronized List<Sighting> all() {
         return List.copyOf(all);
     }
 
-    /** The last sighting of each of these rows, of those that were seen. */
-    synchronized List<Sighting> of(Of what, Collection<String> ids) {
-        Map<String, Sighting> known = of(what);
-        return ids.stream().filter(known::containsKey).map(known::get).toList();
+    /** The last sighting of each of these rows that has one. */
+    List<Sighting> of(Of what, Collection<String> ids) {
+        return ids.stream()
+                .flatMap(id -> Stream.ofNullable(last.get(new Key(what, id))))
+                .toList();
     }
 
-    /** Waits until each of these rows was seen; says whether it was in time. */
-    boolean await(Of what, Collection<String> ids, Duration atMost) {
-        return await(ids, id -> of(what).containsKey(id), atMost);
-    }
-
-    /** Waits until each of these rows was delivered or has died; says whether it was in time. */
-    boolean awaitEnds(Collection<String> ids, Duration atMost) {
-        return await(ids, this::hasEnded, atMost);
-    }
-
-    /** Those of these rows that were neither delivered nor have died. */
-    synchronized List<String> withoutEnd(Collection<String> ids) {
-        return ids.stream().filter(id -> !hasEnded(id)).toList();
-    }
-
-    private synchronized boolean hasEnded(String id) {
-        return of(Of.DELIVERED).containsKey(id) || of(Of.DEAD_LETTER).containsKey(id);
-    }
-
-    private synchronized boolean await(Collection<String> ids, Predicate<String> holds, Duration atMost) {
-        long deadline = System.nanoTime() + atMost.toNanos();
-        // What was seen stays so: it is not looked at again.
+    /** Waits until each of these rows was seen. Returns false after the timeout. */
+    boolean await(Of what, Collection<String> ids) {
         List<String> left = new ArrayList<>(ids);
-        while (true) {
-            left.removeIf(holds);
-            if (left.isEmpty()) {
-                return true;
-            }
-            long nanos = deadline - System.nanoTime();
-            if (!failure.isEmpty()) {
-                throw new IllegalStateException("the reader has failed: " + failure);
-            }
-            if (nanos <= 0) {
-                return false;
-            }
-            try {
-                wait(1 + nanos / 1_000_000);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return false;
-            }
-        }
-    }
-
-    private Map<String, Sighting> of(Of what) {
-        return last.getOrDefault(what, Map.of());
+        return Wait.until(bed.timeout, 10, () -> {
+            readers.forEach(Threads::requireHealthy);
+            left.removeIf(id -> last.containsKey(new Key(what, id)));
+            return left.isEmpty();
+        });
     }
 }

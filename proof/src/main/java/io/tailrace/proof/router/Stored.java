@@ -1,15 +1,12 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.embedded.harness.Sql;
 import io.tailrace.proof.history.Row;
 import io.tailrace.proof.load.RowId;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +21,7 @@ record Stored(List<Event> events, List<Command> commands) {
     record Event(String id, String name, @Nullable String key, boolean large) {
 
         Row row() {
-            return new Row(id, key, number(id), false);
+            return new Row(id, key, RowId.numberOf(id), false);
         }
 
         /** How often it fails by itself. */
@@ -44,37 +41,24 @@ record Stored(List<Event> events, List<Command> commands) {
     record Command(String id, @Nullable String key, long runAt, boolean due, int attempts, int fails) {
 
         Row row() {
-            return new Row(id, key, number(id), !due);
+            return new Row(id, key, RowId.numberOf(id), !due);
         }
     }
 
-    static Stored read(String jdbcUrl) throws SQLException {
-        List<Event> events = new ArrayList<>();
-        List<Command> commands = new ArrayList<>();
-        try (Connection connection = DriverManager.getConnection(jdbcUrl);
-                Statement statement = connection.createStatement()) {
-            try (ResultSet row = statement.executeQuery(
-                    "SELECT id::text, event_name, ordering_key, length(payload::text) > 2000 FROM tailrace.outbox")) {
-                while (row.next()) {
-                    events.add(new Event(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)));
-                }
-            }
-            try (ResultSet row = statement.executeQuery("""
-                    SELECT id::text, ordering_key, trunc(extract(epoch FROM run_at) * 1000)::bigint,
-                           run_at < now() + interval '1 hour', attempts, (payload->>'fail')::int
-                    FROM tailrace.internal_command""")) {
-                while (row.next()) {
-                    commands.add(new Command(
-                            row.getString(1),
-                            row.getString(2),
-                            row.getLong(3),
-                            row.getBoolean(4),
-                            row.getInt(5),
-                            row.getInt(6)));
-                }
-            }
-        }
+    static Stored read(Sql sql) throws SQLException {
+        List<Event> events = sql.list(
+                "SELECT id, event_name, ordering_key, length(payload::text) > 2000 FROM tailrace.outbox",
+                row -> new Event(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)));
+        List<Command> commands = sql.list("""
+                SELECT id, ordering_key, trunc(extract(epoch FROM run_at) * 1000)::bigint,
+                       run_at < now() + interval '1 hour', attempts, (payload->>'fail')::int
+                FROM tailrace.internal_command""", Stored::command);
         return new Stored(events, commands);
+    }
+
+    private static Command command(ResultSet row) throws SQLException {
+        return new Command(
+                row.getString(1), row.getString(2), row.getLong(3), row.getBoolean(4), row.getInt(5), row.getInt(6));
     }
 
     /** All that must end: be delivered, or die. */
@@ -82,11 +66,5 @@ record Stored(List<Event> events, List<Command> commands) {
         List<String> ids = new ArrayList<>(events.stream().map(Event::id).toList());
         commands.stream().filter(Command::due).map(Command::id).forEach(ids::add);
         return ids;
-    }
-
-    private static long number(String id) {
-        return RowId.of(UUID.fromString(id))
-                .orElseThrow(() -> new IllegalStateException("no writer wrote row " + id))
-                .number();
     }
 }

@@ -1,9 +1,14 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.Child;
 import io.tailrace.proof.Deck;
+import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofStuck;
+import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.RouterSite;
-import io.tailrace.proof.router.Hand.Event;
+import io.tailrace.proof.child.Site;
 import io.tailrace.proof.router.Sightings.Of;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -14,8 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Kills a router, each time at one point. Before each, rows are written that no rule knows yet, with followers on their keys: they fail, and
@@ -24,39 +27,62 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Strikes {
 
+    /** Where a router is killed, and when it comes back. */
+    enum Point {
+        /** It is paused with uncommitted records at a destination. */
+        OPEN_TRANSACTION,
+        /** A row's failure is committed, and the router comes back after the row's delay. */
+        PAST_DELAY,
+        /** Within one delay, the other router takes over the waiting rows and this one takes its share back. */
+        MID_DELAY,
+        /** It is starting after a graceful stop. */
+        STARTING,
+        /** Any moment while rows flow. */
+        RANDOM
+    }
+
     private static final int KEYS = 12;
     private static final int LONGEST_PAUSE_MS = 500;
     private static final int MOST_LOOKS = 200;
 
     /** Long enough for two rebalances: one router goes and is given up, and comes back. */
-    private static final Duration LONG_WAIT = RouterSite.SESSION.multipliedBy(4);
+    private static final Duration LONG_WAIT = Site.SESSION.multipliedBy(4);
 
+    private final Testbed bed;
     private final Pair pair;
     private final Cluster cluster;
-    private final Hand hand;
+    private final Events events;
     private final Sightings sightings;
-    private final RouterSettings settings;
+    private final KillSettings settings;
     private final Clock clock;
     private final Random random;
-    private final Deck<RouterKillPoint> deck;
+    private final Deck<Point> deck;
     private final Set<String> excused = new HashSet<>();
 
-    Strikes(Pair pair, Cluster cluster, Hand hand, Sightings sightings, RouterSettings settings, Clock clock) {
+    Strikes(
+            Testbed bed,
+            Pair pair,
+            Cluster cluster,
+            Events events,
+            Sightings sightings,
+            KillSettings settings,
+            Clock clock) {
         this.pair = pair;
         this.cluster = cluster;
-        this.hand = hand;
+        this.bed = bed;
+        this.events = events;
         this.sightings = sightings;
         this.settings = settings;
         this.clock = clock;
         this.random = new Random(settings.seed());
-        this.deck = Deck.of(EnumSet.allOf(RouterKillPoint.class), random);
+        this.deck = Deck.of(EnumSet.allOf(Point.class), random);
     }
 
     /** Strikes once; returns when both run again, and says where the router was. */
-    RouterKillPoint strike() throws SQLException {
+    Point strike() throws SQLException {
         int victim = victim();
-        RouterKillPoint wanted = deck.draw();
-        RouterKillPoint there = strike(wanted, victim);
+        Point wanted = deck.draw();
+        Point there = strike(wanted, victim);
         pair.requireRunning();
         if (there != wanted && !settings.isControl()) {
             deck.putBack(wanted);
@@ -69,7 +95,7 @@ final class Strikes {
         return Set.copyOf(excused);
     }
 
-    private RouterKillPoint strike(RouterKillPoint point, int victim) throws SQLException {
+    private Point strike(Point point, int victim) throws SQLException {
         return switch (point) {
             case OPEN_TRANSACTION -> openTransaction(victim);
             case PAST_DELAY -> pastDelay(victim);
@@ -79,29 +105,29 @@ final class Strikes {
         };
     }
 
-    private RouterKillPoint random(int victim) throws SQLException {
+    private Point random(int victim) throws SQLException {
         List<String> failing = writeFailing();
-        pause(random.nextInt(LONGEST_PAUSE_MS));
-        pair.gone(victim);
+        Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
+        pair.kill(victim);
         deploy(failing);
-        pair.startAgain(victim);
-        return RouterKillPoint.RANDOM;
+        pair.start(victim);
+        return Point.RANDOM;
     }
 
     /** Alive for nobody but the broker when it is killed. */
-    private RouterKillPoint openTransaction(int victim) throws SQLException {
+    private Point openTransaction(int victim) throws SQLException {
         List<String> failing = writeFailing();
         boolean isOpen = stopWithAnOpenTransaction(victim);
-        pair.gone(victim);
+        pair.kill(victim);
         deploy(failing);
-        pair.startAgain(victim);
-        return isOpen ? RouterKillPoint.OPEN_TRANSACTION : RouterKillPoint.RANDOM;
+        pair.start(victim);
+        return isOpen ? Point.OPEN_TRANSACTION : Point.RANDOM;
     }
 
     private boolean stopWithAnOpenTransaction(int victim) {
         if (settings.isControl()) {
             // It has none.
-            pause(random.nextInt(LONGEST_PAUSE_MS));
+            Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
             return false;
         }
         for (int look = 0; look < MOST_LOOKS; look++) {
@@ -110,82 +136,69 @@ final class Strikes {
                 return true;
             }
             pair.get(victim).resume();
-            pause(random.nextInt(50));
+            Wait.millis(random.nextInt(50));
         }
         throw new ProofStuck(pair.name(victim) + " was never met with an open transaction; do rows flow?");
     }
 
-    private RouterKillPoint pastDelay(int victim) throws SQLException {
+    private Point pastDelay(int victim) throws SQLException {
         List<String> failing = writeFailing();
         List<Sighting> notes = awaitFailed(failing);
-        pair.gone(victim);
+        pair.kill(victim);
         deploy(failing);
         long over = notes.stream().mapToLong(Sighting::notBefore).max().orElseThrow();
-        pause(over - clock.millis() + random.nextInt(LONGEST_PAUSE_MS));
-        pair.startAgain(victim);
-        return RouterKillPoint.PAST_DELAY;
+        Wait.millis(over - clock.millis() + random.nextInt(LONGEST_PAUSE_MS));
+        pair.start(victim);
+        return Point.PAST_DELAY;
     }
 
     /** It goes while rows wait, the other takes them over, it comes back and takes its share: all of that in one wait. */
-    private RouterKillPoint midDelay(int victim) throws SQLException {
+    private Point midDelay(int victim) throws SQLException {
         int other = 1 - victim;
         pair.deploy(pair.routes().waiting(LONG_WAIT));
         List<String> failing = writeFailing();
         List<Sighting> notes = awaitFailed(failing);
-        pair.gone(victim);
-        RouterChild next = pair.prepared(victim);
-        cluster.awaitOwned(pair.name(other), pair.name(victim), settings.patience());
-        pair.startAgain(victim, next);
-        cluster.awaitOwned(pair.name(victim), "", settings.patience());
+        pair.kill(victim);
+        Child next = pair.prepare(victim);
+        cluster.awaitOwned(pair.name(other), pair.name(victim));
+        pair.start(victim, next);
+        cluster.awaitOwned(pair.name(victim), "");
         pair.requireRunning();
         long firstEnd = notes.stream().mapToLong(Sighting::notBefore).min().orElseThrow();
         boolean isInTime = clock.millis() < firstEnd;
         pair.deploy(pair.routes().waiting(RouterSite.WAIT));
         deploy(failing);
-        return isInTime ? RouterKillPoint.MID_DELAY : RouterKillPoint.RANDOM;
+        return isInTime ? Point.MID_DELAY : Point.RANDOM;
     }
 
-    private RouterKillPoint starting(int victim) throws SQLException {
+    private Point starting(int victim) throws SQLException {
         List<String> failing = writeFailing();
         deploy(failing);
-        pair.get(victim).stop();
-        pair.gone(victim);
-        pair.startAgain(victim);
-        pair.get(victim).requireStarting();
-        pause(random.nextInt(LONGEST_PAUSE_MS));
-        RouterChild started = pair.get(victim);
-        pair.gone(victim);
-        // What it told in its last moment counts.
-        boolean hasStarted = started.hasRun();
-        pair.startAgain(victim);
-        return hasStarted ? RouterKillPoint.RANDOM : RouterKillPoint.STARTING;
+        pair.stop(victim);
+        pair.start(victim);
+        pair.get(victim).require(Health.State.STARTING.name());
+        Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
+        boolean hasStarted = pair.kill(victim);
+        pair.start(victim);
+        return hasStarted ? Point.RANDOM : Point.STARTING;
     }
 
     /** Some keys, each with a row that the next deployment knows, and two behind it; the ids of the first ones. */
     private List<String> writeFailing() throws SQLException {
         int deployment = pair.routes().deployment() + 1;
-        List<Event> events = new ArrayList<>();
+        List<String> failing = new ArrayList<>();
         for (int i = 0; i < KEYS; i++) {
             String key = "later/" + i;
-            events.add(new Event(Names.later(deployment), key));
-            events.add(new Event(Names.SHOP, key));
-            events.add(new Event(Names.SHOP, key));
+            failing.add(events.insert(Names.later(deployment), key));
+            events.insert(Names.SHOP, key);
+            events.insert(Names.SHOP, key);
         }
-        List<String> ids = hand.commit(events);
-        List<String> failing = new ArrayList<>();
-        for (int i = 0; i < ids.size(); i++) {
-            if (events.get(i).name().equals(Names.later(deployment))) {
-                failing.add(ids.get(i));
-            }
-        }
+        events.commit();
         return failing;
     }
 
     private List<Sighting> awaitFailed(List<String> failing) {
-        if (!sightings.await(Of.FAILED, failing, settings.patience())) {
-            throw new ProofStuck("rows that must fail are not shown to wait within "
-                    + settings.patience().toSeconds() + " s");
-        }
+        bed.require(sightings.await(Of.FAILED, failing), "rows that must fail are not shown to wait");
         return sightings.of(Of.FAILED, failing);
     }
 
@@ -199,11 +212,7 @@ final class Strikes {
 
     /** One that has partitions: only it has rows that wait. */
     private int victim() {
-        int first = random.nextInt(pair.size());
+        int first = random.nextInt(2);
         return cluster.owned(pair.name(first)) > 0 ? first : 1 - first;
-    }
-
-    private static void pause(long millis) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis)));
     }
 }

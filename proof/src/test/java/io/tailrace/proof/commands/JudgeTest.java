@@ -3,6 +3,7 @@ package io.tailrace.proof.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.record.Place;
+import io.tailrace.proof.Verdict;
 import io.tailrace.proof.child.ExecutorSite;
 import io.tailrace.proof.child.Job;
 import io.tailrace.proof.child.Job.End;
@@ -10,6 +11,7 @@ import io.tailrace.proof.commands.Stored.Command;
 import io.tailrace.proof.commands.Stored.Effect;
 import io.tailrace.proof.commands.Stored.Note;
 import io.tailrace.proof.commands.Stored.Status;
+import io.tailrace.proof.load.EnumCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -189,8 +191,8 @@ class JudgeTest {
 
     @Test
     void whatNothingWasHeldToIsNamed() {
-        Evidence.Seen nothing = new Evidence.Seen(0, 0, 0, 0, List.of("A replay ended."));
-        assertThat(judge().evidence(nothing).gaps()).hasSize(9).contains("A replay ended.");
+        Judge.Observed nothing = new Judge.Observed(0, 0, 0, 0, List.of("A replay ended."));
+        assertThat(gaps(nothing)).hasSize(9).contains("A replay ended.");
         done(command("key", Status.COMPLETED, new Job(0, 0, 1, End.WELL), 1));
         command("key", Status.CANCELLED, Job.WELL);
         for (String what : List.of("snooze", "unavailable")) {
@@ -198,8 +200,7 @@ class JudgeTest {
             notes.put(new Note(id, what), 2);
             done(id);
         }
-        assertThat(judge().evidence(new Evidence.Seen(1, 1, 1, 1, List.of())).gaps())
-                .isEmpty();
+        assertThat(gaps(new Judge.Observed(1, 1, 1, 1, List.of()))).isEmpty();
     }
 
     private Judge judge() {
@@ -235,5 +236,27 @@ class JudgeTest {
     private void dead(String id) {
         deaths.merge(id, 1, Integer::sum);
         letters.add(id);
+    }
+
+    private List<String> gaps(Judge.Observed observed) {
+        Verdict verdict = new Verdict(1, new EnumCounts<>(Strikes.Point.class));
+        judge().addCoverage(verdict, observed);
+        return verdict.findings();
+    }
+
+    @Test
+    void theVerdictHasTheReleasedKeysAndFailsOnALoss() {
+        command("key", Status.COMPLETED, Job.WELL);
+        Verdict verdict = new Verdict(1, new EnumCounts<>(Strikes.Point.class));
+        judge().addChecks(verdict, Map.of(), Set.of());
+        judge().addCoverage(verdict, new Judge.Observed(1, 2, 3, 4, List.of()));
+        assertThat(verdict.isClean()).isFalse();
+        assertThat(verdict.json()).hasToString("""
+                {seed=1, kills=0, killsByPoint={beforeClaim=0, inHandler=0, beforeRetryRecord=0, beforeDone=0, \
+                beforeOffset=0, stopped=0, sessionsEnded=0, random=0}, commandsCommitted=1, effects=0, missing=1, \
+                duplicated=0, orderViolations=0, early=0, latenessP99Ms=0.0, latenessP99MsThroughKills=0.0, \
+                attemptsBurnedByOutage=0, deadLettered=0, replayed=0, late=0, overLanes=0, snoozedTwice=0, \
+                unavailableTwice=0, cancelled=0, rolledBack=1, waitedForBroker=2, waitedForDatabase=3, \
+                keysOnTwoExecutors=4}""");
     }
 }

@@ -6,7 +6,9 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
+import io.tailrace.proof.Verdict;
 import io.tailrace.proof.child.RouterSite;
+import io.tailrace.proof.load.EnumCounts;
 import io.tailrace.proof.load.RowId;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -158,13 +160,12 @@ class JudgeTest {
         String away = event(Names.AWAY, false);
         String job = id(RowId.Table.COMMAND);
         commands.add(new Stored.Command(job, "key", 0, true, 1, 1));
-        assertThat(judge().evidence(List.of(), List.of("a replay was fenced")).gaps())
-                .hasSize(5);
+        assertThat(gaps(List.of(), List.of("a replay was fenced"))).hasSize(5);
         String before = id(RowId.Table.OUTBOX);
         events.add(new Stored.Event(before, Names.AWAY, "away/first/1", false));
         seen(RouterSite.topic(RouterSite.AWAY), before, Kind.EVENT, 0);
         seen(SHOP, event(Names.SHOP, false), Kind.EVENT, 0);
-        assertThat(judge().evidence(List.of(), List.of("a replay was fenced")).gaps())
+        assertThat(gaps(List.of(), List.of("a replay was fenced")))
                 .as("delivered before the outage, and on time")
                 .hasSize(5);
         seen(RouterSite.topic(RouterSite.AWAY), away, Kind.EVENT, 0);
@@ -172,7 +173,7 @@ class JudgeTest {
         Place place = new Place(0, 9);
         seen.add(new Sighting(
                 SHOP, 9, event(Names.VOID, false), Optional.empty(), place, 0, 0, "replay", true, true, 0));
-        assertThat(judge().evidence(List.of(job), List.of()).gaps()).isEmpty();
+        assertThat(gaps(List.of(job), List.of())).isEmpty();
     }
 
     private static Sighting letter(String topic, String id) {
@@ -211,5 +212,11 @@ class JudgeTest {
         Place place = new Place(0, seen.size());
         seen.add(new Sighting(
                 topic, seen.size(), id, Optional.of(kind), place, attempt, 0, null, false, true, System.nanoTime()));
+    }
+
+    private List<String> gaps(List<String> effects, List<String> unfinished) {
+        Verdict verdict = new Verdict(1, new EnumCounts<>(Strikes.Point.class));
+        judge().evidence(effects, unfinished).addTo(verdict);
+        return verdict.findings();
     }
 }

@@ -3,9 +3,10 @@ package io.tailrace.proof.router;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofSettings;
+import io.tailrace.proof.Verdict;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ class RouterProofTest {
     @Test
     @Tag("ci")
     void nothingIsLostDoubledOrOutOfOrder() throws Exception {
-        RouterVerdict verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
+        Verdict verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
     }
 
@@ -30,18 +31,17 @@ class RouterProofTest {
     @Test
     @Tag("long")
     void atLeastOnceDoublesRowsAndTheProofSaysSo() throws Exception {
-        RouterVerdict verdict = run(10, Guarantee.AT_LEAST_ONCE);
+        Verdict verdict = run(10, Guarantee.AT_LEAST_ONCE);
         assertThat(verdict.isClean()).isFalse();
-        assertThat(verdict.duplicated()).isPositive();
-        assertThat(verdict.missing()).isZero();
+        assertThat((Long) verdict.json().get("duplicated")).isPositive();
+        assertThat((Long) verdict.json().get("missing")).isZero();
         assertThat(verdict.findings()).anyMatch(finding -> finding.contains("doubled"));
     }
 
-    private RouterVerdict run(int kills, Guarantee guarantee) throws Exception {
+    private Verdict run(int kills, Guarantee guarantee) throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
-        RouterSettings settings = new RouterSettings(kills, seed, guarantee, ProofSettings.PATIENCE);
-        RouterVerdict verdict =
-                new RouterProof(settings, directory, System.out::println, () -> false, Clock.systemUTC()).run();
+        KillSettings settings = new KillSettings(kills, seed, guarantee, ProofSettings.PATIENCE);
+        Verdict verdict = RouterProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
     }

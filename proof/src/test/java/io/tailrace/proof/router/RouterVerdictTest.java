@@ -2,13 +2,15 @@ package io.tailrace.proof.router;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.proof.Verdict;
 import io.tailrace.proof.history.Findings;
-import java.time.Duration;
-import java.util.EnumMap;
+import io.tailrace.proof.load.EnumCounts;
+import io.tailrace.proof.router.RouterResult.Evidence;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** When a run has proved something: nothing may be wrong, and there must have been something of everything to judge. */
@@ -16,17 +18,20 @@ class RouterVerdictTest {
 
     private static final Latency FLAT = new Latency(20, 30, true);
 
-    private final Map<RouterKillPoint, Integer> kills = new EnumMap<>(RouterKillPoint.class);
+    private final Set<Strikes.Point> hit = EnumSet.allOf(Strikes.Point.class);
     private final Map<String, Integer> burned = new HashMap<>();
     private Findings rows = new Findings(9, 9, 1, 1, 0, 0, 0, List.of());
     private Findings copies = new Findings(9, 9, 0, 0, 0, 0, 0, List.of());
     private Latency latency = FLAT;
     private Evidence evidence = new Evidence(1, 1, 1, 1, List.of());
 
-    RouterVerdictTest() {
-        for (RouterKillPoint point : RouterKillPoint.values()) {
-            kills.put(point, 1);
-        }
+    @Test
+    void theVerdictHasTheReleasedKeys() {
+        assertThat(verdict().json()).hasToString("""
+                {seed=1, kills=5, killsByPoint={openTransaction=1, pastDelay=1, midDelay=1, starting=1, random=1}, \
+                rowsCommitted=9, rowsRead=9, missing=0, duplicated=0, orderViolations=0, deadLettered=1, replayed=1, \
+                late=1, commandsOverLanes=1, waitedForDestination=1, inTwoTopics=1, attemptsBurnedByOutage=0, \
+                otherKeysP99Ms={before=20.0, during=30.0}}""");
     }
 
     @Test
@@ -68,8 +73,8 @@ class RouterVerdictTest {
 
     @Test
     void aPointWasNeverHit() {
-        kills.put(RouterKillPoint.MID_DELAY, 0);
-        assertNotProved("No router was killed at " + RouterKillPoint.MID_DELAY.key());
+        hit.remove(Strikes.Point.MID_DELAY);
+        assertNotProved("No router was killed at midDelay");
     }
 
     @Test
@@ -107,8 +112,9 @@ class RouterVerdictTest {
         assertThat(verdict().findings()).hasSize(1).allMatch(finding -> finding.contains(because));
     }
 
-    private RouterVerdict verdict() {
-        RouterSettings settings = new RouterSettings(5, 1, Guarantee.EXACTLY_ONCE, Duration.ofSeconds(1));
-        return new RouterVerdict(settings, kills, rows, copies, burned, latency, evidence);
+    private Verdict verdict() {
+        EnumCounts<Strikes.Point> kills = new EnumCounts<>(Strikes.Point.class);
+        hit.forEach(kills::add);
+        return new RouterResult(rows, copies, burned, latency, evidence).verdict(1, kills);
     }
 }

@@ -1,0 +1,199 @@
+package io.tailrace.proof;
+
+import io.tailrace.broker.Ask;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicSpec;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.embedded.harness.BrokerJvm;
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.proof.child.EngineMain;
+import io.tailrace.proof.child.Site;
+import io.tailrace.proof.child.Worker;
+import io.tailrace.proof.load.Inserts;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.MemberDescription;
+
+/**
+ * What every proof runs on: PostgreSQL, a broker in its own JVM, child JVMs and progress output. Closing it stops them all. Data and logs
+ * stay in the directory, which the caller removes. Not thread-safe.
+ */
+public final class Testbed implements AutoCloseable {
+
+    private static final int BATCH_SIZE = 2_048;
+
+    public final Path directory;
+    public final Duration timeout;
+    public final EmbeddedPostgres postgres;
+    public final BrokerJvm broker;
+    public final Sql sql;
+    public final TailraceConfig config;
+    public final Admin admin;
+
+    private final long began = System.nanoTime();
+    private final List<Child> children = new ArrayList<>();
+    private final Consumer<String> progress;
+    private final BooleanSupplier cancelled;
+    private final String classPath;
+
+    /** Starts both servers, and creates the schema and the engine's topics. */
+    public Testbed(Path directory, Duration timeout, Consumer<String> progress, BooleanSupplier cancelled)
+            throws IOException, SQLException {
+        this.directory = Files.createDirectories(directory);
+        this.timeout = timeout;
+        this.progress = progress;
+        this.cancelled = cancelled;
+        progress.accept("PostgreSQL and a broker start; data and logs are in " + directory);
+        classPath = ClassPath.inJars(directory);
+        postgres = EmbeddedPostgres.builder()
+                .dataDirectory(directory.resolve("postgres"))
+                .start();
+        try {
+            // Allows the short sessions of routers and executors.
+            Map<String, String> settings = Map.of("group.min.session.timeout.ms", "1000");
+            broker = new BrokerJvm(
+                    directory.resolve("kafka"),
+                    settings,
+                    arguments -> start("broker", BrokerJvm.class, "512m", arguments));
+            sql = new Sql(postgres.jdbcUrl(Site.DATABASE));
+            config = site().config();
+            migrate();
+            // The engine would create its topics, but the control does not.
+            createTopics(new TopicCatalog(config.topicNames(), config.topics()).engine());
+            admin = Admin.create(ClientSettings.admin(config.kafka()));
+        } catch (SQLException | RuntimeException | Error e) {
+            stopProcesses();
+            throw e;
+        }
+    }
+
+    private void migrate() throws SQLException {
+        postgres.createDatabase(Site.DATABASE);
+        Ownership ownership = Ownership.of(config.namespace(), Site.DATABASE);
+        try (Connection connection = sql.connect()) {
+            Schema.migrate(connection, config.source().tables(), Scope.ALL, ownership);
+        }
+        // Without the trigger the rows of a COPY share an LSN, as in release 0.1.0: the hardest case for a resume.
+        sql.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER fill_event", Worker.TABLES);
+    }
+
+    public Site site() {
+        return site(BATCH_SIZE);
+    }
+
+    Site site(int maxBatchSize) {
+        return new Site(postgres.port(), broker.bootstrapServers(), maxBatchSize);
+    }
+
+    public void createTopics(List<TopicSpec> topics) {
+        try (Admin creator = Admin.create(ClientSettings.admin(config.kafka()))) {
+            new TopicKeeper(creator, broker.bootstrapServers(), true).ensure(topics);
+        }
+    }
+
+    public TopicScan scan(List<String> topics) {
+        return new TopicScan(broker.bootstrapServers(), topics);
+    }
+
+    public List<MemberDescription> members(String group) {
+        return Ask.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
+                .flatMap(description -> description.members().stream())
+                .toList();
+    }
+
+    /** Counts the pending commands, except those scheduled far ahead. */
+    public long pendingCommands() throws SQLException {
+        return sql.number("SELECT count(*) FROM " + Inserts.PENDING_COMMANDS);
+    }
+
+    /** Starts the engine for a proof of another part. */
+    public Child startEngine() {
+        return start("engine", EngineMain.class, "256m", site().arguments());
+    }
+
+    /** Starts a child that logs to {@code <name>.log}. */
+    public Child start(String name, Class<?> main, String heap, List<String> arguments) {
+        String sharing = Files.exists(archive(main)) ? "-XX:SharedArchiveFile=" + archive(main) : "-Xshare:auto";
+        return start(name, main, List.of("-Xmx" + heap, sharing), arguments);
+    }
+
+    /** Starts a child that archives its classes at {@link Child#end}. The hundreds of later children then start faster. */
+    public Child startArchiving(String name, Class<?> main, String heap, List<String> arguments) {
+        return start(name, main, List.of("-Xmx" + heap, "-XX:ArchiveClassesAtExit=" + archive(main)), arguments);
+    }
+
+    private Child start(String name, Class<?> main, List<String> options, List<String> arguments) {
+        // -Xlog:disable silences the warnings about an unusable archive.
+        List<String> command = new ArrayList<>(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xlog:disable"));
+        command.addAll(options);
+        command.add("-Dlogback.configurationFile=io/tailrace/proof/child-logback.xml");
+        command.add(main.getName());
+        command.addAll(arguments);
+        Child child = new Child(name, classPath, command, directory.resolve(name + ".log"), timeout);
+        children.add(child);
+        return child;
+    }
+
+    private Path archive(Class<?> main) {
+        return directory.resolve(main.getSimpleName() + ".jsa");
+    }
+
+    /** Prints a progress line after the elapsed time. */
+    public void log(String text) {
+        progress.accept("%5.0f s  %s".formatted(elapsedSeconds(), text));
+    }
+
+    public void print(String text) {
+        progress.accept(text);
+    }
+
+    double elapsedSeconds() {
+        return Math.round((System.nanoTime() - began) / 1e8) / 10.0;
+    }
+
+    /** Ends the run if a wait timed out. */
+    public void require(boolean inTime, String problem) {
+        if (!inTime) {
+            throw new ProofStuck(
+                    "%s within %d s; see the logs in %s".formatted(problem, timeout.toSeconds(), directory));
+        }
+    }
+
+    public void requireNotCancelled(long kills, int planned) {
+        if (cancelled.getAsBoolean()) {
+            throw new ProofStuck("asked to end after %d of %d kills; nothing is proved".formatted(kills, planned));
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            admin.close(Duration.ofSeconds(1));
+        } finally {
+            stopProcesses();
+        }
+    }
+
+    private void stopProcesses() {
+        try (postgres) {
+            children.forEach(Child::kill);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.tailrace.proof.router;
+
+import io.tailrace.proof.Verdict;
+import io.tailrace.proof.history.Findings;
+import io.tailrace.proof.load.EnumCounts;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the judge found in a run.
+ *
+ * @param rows events at their destinations, and commands by their effects
+ * @param copies records on the audit feed, the legacy topic and the command topic
+ * @param burned attempts by row id
+ */
+record RouterResult(Findings rows, Findings copies, Map<String, Integer> burned, Latency latency, Evidence evidence) {
+
+    /**
+     * Situations that must have occurred for the run to prove anything.
+     *
+     * @param late replayed rows delivered after newer rows of their key
+     * @param overLanes commands that succeeded on a retry
+     * @param away rows that waited for the deleted destination
+     * @param inTwoTopics records on the legacy topic
+     * @param unfinished replays that did not complete
+     */
+    record Evidence(long late, long overLanes, long away, long inTwoTopics, List<String> unfinished) {
+
+        void addTo(Verdict verdict) {
+            unfinished.forEach(verdict::gap);
+            verdict.expect("late", late, "No row was delivered late: nothing is proved of the order of replays.");
+            verdict.expect(
+                    "commandsOverLanes", overLanes, "No command went over a lane: nothing is proved of their order.");
+            verdict.expect(
+                    "waitedForDestination",
+                    away,
+                    "No row waited for the destination that was away: nothing is proved of outages.");
+            verdict.expect(
+                    "inTwoTopics", inTwoTopics, "No row went to two topics: nothing is proved of version transitions.");
+        }
+    }
+
+    Verdict verdict(long seed, EnumCounts<Strikes.Point> kills) {
+        Verdict verdict = new Verdict(seed, kills);
+        verdict.expectEveryPoint("No router was killed");
+        verdict.put("rowsCommitted", rows.committed());
+        verdict.put("rowsRead", rows.delivered());
+        verdict.violations(rows.and(copies));
+        verdict.expect("deadLettered", rows.deadLettered(), "No row died: nothing is proved of dead letters.");
+        verdict.expect("replayed", rows.replayed(), "No dead letter was replayed: nothing is proved of replays.");
+        evidence.addTo(verdict);
+        verdict.attemptsBurned(burned);
+        latency.addTo(verdict);
+        return verdict;
+    }
+}
