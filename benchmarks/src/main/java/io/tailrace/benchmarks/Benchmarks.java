@@ -1,10 +1,6 @@
 package io.tailrace.benchmarks;
 
-import io.tailrace.benchmarks.capture.CaptureCommand;
-import io.tailrace.benchmarks.commands.CommandsCommand;
-import io.tailrace.benchmarks.latency.LatencyCommand;
 import io.tailrace.benchmarks.profile.ProfileCommand;
-import io.tailrace.benchmarks.route.RouteCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -13,10 +9,10 @@ import picocli.CommandLine.Command;
         name = "run",
         description = "Measures Tailrace beside what it is measured against, on servers of its own.",
         subcommands = {
-            CaptureCommand.class,
-            RouteCommand.class,
-            LatencyCommand.class,
-            CommandsCommand.class,
+            CaptureBenchmark.class,
+            RouteBenchmark.class,
+            LatencyBenchmark.class,
+            CommandsBenchmark.class,
             ProfileCommand.class
         },
         mixinStandardHelpOptions = true)

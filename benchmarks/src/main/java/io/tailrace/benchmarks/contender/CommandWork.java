@@ -4,9 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.time.Clock;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
@@ -23,12 +21,7 @@ final class CommandWork {
 
     private static final String EFFECT = "INSERT INTO effect (number, key, began_micros) VALUES (?, ?, ?)";
 
-    private final Clock clock;
     private final ConcurrentMap<Integer, Long> failed = new ConcurrentHashMap<>();
-
-    CommandWork(Clock clock) {
-        this.clock = clock;
-    }
 
     /** It was to fail. */
     static final class Failed extends RuntimeException {
@@ -43,7 +36,7 @@ final class CommandWork {
     /** Runs a command over a connection; in whose transaction is for the caller to say. */
     void run(Connection connection, byte[] payload, String key) throws SQLException {
         int number = RowNumber.find(payload);
-        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        long now = Measured.nowMicros();
         Long first = failed.get(number);
         boolean fails = first == null && failsFirst(payload);
         if (fails) {
@@ -61,19 +54,10 @@ final class CommandWork {
     private static boolean failsFirst(byte[] payload) {
         // Right behind the number, so that looking for it costs nothing.
         for (int i = 0; i < Math.min(48, payload.length - FAILS_FIRST.length); i++) {
-            if (payload[i] == FAILS_FIRST[0] && matches(payload, i)) {
+            if (Arrays.equals(payload, i, i + FAILS_FIRST.length, FAILS_FIRST, 0, FAILS_FIRST.length)) {
                 return true;
             }
         }
         return false;
-    }
-
-    private static boolean matches(byte[] payload, int at) {
-        for (int i = 0; i < FAILS_FIRST.length; i++) {
-            if (payload[at + i] != FAILS_FIRST[i]) {
-                return false;
-            }
-        }
-        return true;
     }
 }

@@ -1,17 +1,16 @@
 package io.tailrace.benchmarks.contender;
 
+import io.tailrace.embedded.harness.Wait;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Clock;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -33,7 +32,7 @@ public final class ContenderProcess implements Callable<Integer> {
     /** Sent to a process that follows, with the number of rows that it must have delivered before it ends. */
     public static final String STOP = "stop ";
 
-    private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
     @Option(names = "--contender", required = true)
     private String contender = "";
@@ -73,12 +72,11 @@ public final class ContenderProcess implements Callable<Integer> {
         Contender who = Contender.of(contender);
         Servers servers = new Servers(postgresPort, kafka);
         HeapWatch heap = new HeapWatch();
-        try (Pipeline warm = Pipeline.of(who, servers, Site.WARM, reads(Optional.empty()), settings)) {
+        try (Pipeline warm = Pipeline.of(who, servers, Site.WARM, Optional.empty(), settings)) {
             var unused = new Drain(warm, heap, postmaster).run(warmRows);
         }
         System.gc();
-        try (Pipeline pipeline =
-                Pipeline.of(who, servers, Site.BENCH, reads(Optional.ofNullable(arrivals)), settings)) {
+        try (Pipeline pipeline = Pipeline.of(who, servers, Site.BENCH, Optional.ofNullable(arrivals), settings)) {
             if (rows > 0) {
                 say(RESULT + new Drain(pipeline, heap, postmaster).run(rows).json());
             } else {
@@ -88,16 +86,11 @@ public final class ContenderProcess implements Callable<Integer> {
                 heap.reset();
                 say(FOLLOWING);
                 awaitStop(pipeline);
-                say(RESULT
-                        + Drain.measured(pipeline.delivered(), began, before, postmaster, heap)
-                                .json());
+                Measured measured = new Drain(pipeline, heap, postmaster).since(began, before, pipeline.delivered(), 0);
+                say(RESULT + measured.json());
             }
         }
         return 0;
-    }
-
-    private static ReadRows reads(Optional<Path> arrivals) {
-        return new ReadRows(Clock.systemUTC(), arrivals);
     }
 
     private static void awaitStop(Pipeline pipeline) throws IOException {
@@ -107,12 +100,8 @@ public final class ContenderProcess implements Callable<Integer> {
             throw new IllegalStateException("expected '" + STOP + "', read '" + line + "'");
         }
         long wanted = Long.parseLong(line.substring(STOP.length()));
-        long began = System.nanoTime();
-        while (pipeline.delivered() < wanted) {
-            if (System.nanoTime() - began > STOP_PATIENCE_NANOS) {
-                throw new IllegalStateException("delivered %d rows of %d".formatted(pipeline.delivered(), wanted));
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+        if (!Wait.until(STOP_TIMEOUT, 10, () -> pipeline.delivered() >= wanted)) {
+            throw new IllegalStateException("delivered %d rows of %d".formatted(pipeline.delivered(), wanted));
         }
     }
 

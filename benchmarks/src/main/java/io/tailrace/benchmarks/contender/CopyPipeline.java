@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks.contender;
 
+import io.tailrace.embedded.harness.TopicScan;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -14,23 +15,17 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The limit of a router: one thread that reads the raw topic and writes key, value and headers as they are to another, offsets and rows
  * in one transaction. It decides nothing and remembers nothing.
  */
-final class CopyPipeline implements Pipeline {
+final class CopyPipeline extends Pipeline.Threaded {
 
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Servers servers;
     private final Site site;
-    private final Thread thread = new Thread(this::run, "limit-copy");
-    private volatile boolean stopping;
-    private volatile long committed;
-    private volatile @Nullable RuntimeException failure;
 
     CopyPipeline(Servers servers, Site site) {
         this.servers = servers;
@@ -39,45 +34,23 @@ final class CopyPipeline implements Pipeline {
 
     @Override
     public void start() {
-        thread.start();
-    }
-
-    @Override
-    public long delivered() {
-        RuntimeException failed = failure;
-        if (failed != null) {
-            throw new IllegalStateException("the copy has ended", failed);
-        }
-        return committed;
-    }
-
-    @Override
-    public void close() {
-        stopping = true;
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        threads.start("limit-copy", this::run);
     }
 
     private void run() {
-        try (KafkaConsumer<byte[], byte[]> consumer = consumer();
+        Map<String, ?> settings = Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
+        try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(site.rawTopic()), settings);
                 KafkaProducer<byte[], byte[]> producer =
-                        PlainProducer.of(servers, Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, group()))) {
+                        servers.producer(Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, group()))) {
             producer.initTransactions();
             copy(consumer, producer);
-        } catch (RuntimeException e) {
-            failure = e;
         }
     }
 
-    // One thread writes, so that reading and writing the count need not be one step.
-    @SuppressWarnings("NonAtomicVolatileUpdate")
     private void copy(KafkaConsumer<byte[], byte[]> consumer, KafkaProducer<byte[], byte[]> producer) {
         int open = 0;
         long began = 0;
-        while (!stopping) {
+        while (threads.isRunning()) {
             for (ConsumerRecord<byte[], byte[]> row : consumer.poll(Duration.ofMillis(10))) {
                 if (open++ == 0) {
                     began = System.nanoTime();
@@ -93,27 +66,10 @@ final class CopyPipeline implements Pipeline {
                                 offsets.put(partition, new OffsetAndMetadata(consumer.position(partition))));
                 producer.sendOffsetsToTransaction(offsets, new ConsumerGroupMetadata(group()));
                 producer.commitTransaction();
-                committed += open;
+                done.addAndGet(open);
                 open = 0;
             }
         }
-    }
-
-    private KafkaConsumer<byte[], byte[]> consumer() {
-        Map<String, Object> settings = new HashMap<>();
-        settings.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, servers.bootstrapServers());
-        settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-        settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-        settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-        settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
-        KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings);
-        List<TopicPartition> partitions = consumer.partitionsFor(site.rawTopic()).stream()
-                .map(info -> new TopicPartition(info.topic(), info.partition()))
-                .toList();
-        consumer.assign(partitions);
-        consumer.seekToBeginning(partitions);
-        return consumer;
     }
 
     private String group() {

@@ -5,6 +5,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -14,7 +15,7 @@ import java.util.TreeMap;
  * @param processNanos of the whole JVM, its compilers and collectors included
  * @param nanosByThread of each live Java thread, threads of one name together, and of {@link NativeThreads}
  * @param gcMillis stopped for collections
- * @param nanosByNeighbour of {@link Neighbours}
+ * @param nanosByNeighbour of the broker and of PostgreSQL, which share the machine; in steps of 10 ms
  */
 record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByNeighbour) {
 
@@ -34,7 +35,7 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
                 .sum();
         // In brackets, so that no Java thread has that name.
         NativeThreads.nanos().forEach((kind, nanos) -> byThread.put("(" + kind + ")", nanos));
-        return new CpuTimes(process, byThread, gc, Neighbours.nanos(postmaster));
+        return new CpuTimes(process, byThread, gc, neighbours(postmaster));
     }
 
     /** Microseconds of the process for each of {@code rows}, since {@code before}. */
@@ -64,5 +65,20 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
 
     private static double micros(long nanos, long rows) {
         return nanos / 1000.0 / rows;
+    }
+
+    private static Map<String, Long> neighbours(long postmaster) {
+        Map<String, Long> nanos = new TreeMap<>();
+        // The broker runs in the JVM that started this one.
+        ProcessHandle.current().parent().ifPresent(broker -> nanos.put("broker", nanos(broker)));
+        // The time of a backend that has exited is lost. The backends of a drain do not exit.
+        ProcessHandle.of(postmaster)
+                .map(server -> server.descendants().mapToLong(CpuTimes::nanos).sum())
+                .ifPresent(sum -> nanos.put("postgresql", sum));
+        return nanos;
+    }
+
+    private static long nanos(ProcessHandle process) {
+        return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos();
     }
 }

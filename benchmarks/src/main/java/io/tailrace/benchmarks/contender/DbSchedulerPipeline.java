@@ -12,9 +12,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -25,12 +23,12 @@ final class DbSchedulerPipeline implements Pipeline {
 
     private static final Duration RETRY = Duration.ofSeconds(10);
 
-    private final CommandWork work = new CommandWork(Clock.systemUTC());
+    private final CommandWork work = new CommandWork();
     private final AtomicLong done = new AtomicLong();
     private final HikariDataSource pool;
     private final Scheduler scheduler;
 
-    private DbSchedulerPipeline(String jdbcUrl, PeerSettings settings) {
+    DbSchedulerPipeline(String jdbcUrl, PeerSettings settings) {
         HikariConfig connections = new HikariConfig();
         connections.setJdbcUrl(jdbcUrl);
         // One more to fetch with, and some for heartbeats and the like.
@@ -47,10 +45,6 @@ final class DbSchedulerPipeline implements Pipeline {
                 .serializer(new Bytes())
                 .failureLogging(LogLevel.DEBUG, false)
                 .build();
-    }
-
-    static DbSchedulerPipeline of(Servers servers, Site site, Map<String, String> settings) {
-        return new DbSchedulerPipeline(servers.jdbcUrl(site), PeerSettings.of(settings));
     }
 
     @Override

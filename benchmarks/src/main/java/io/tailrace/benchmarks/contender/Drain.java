@@ -35,36 +35,26 @@ final class Drain {
         event.begin();
         CpuTimes before = CpuTimes.now(postmaster);
         long last = first < total ? await(total) : first;
-        long nanos = System.nanoTime() - began;
-        CpuTimes after = CpuTimes.now(postmaster);
+        // If everything arrives at once there are no rows to measure, and the harness rejects the run.
+        Measured measured = since(began, before, last - first, (began - started) / 1e9);
         event.end();
         if (last > total) {
             throw new IllegalStateException("delivered %d rows of %d".formatted(last, total));
         }
-        // Everything at once is no measurement; the harness sees the absence of rows.
-        long rows = last - first;
-        Measured measured = new Measured(
-                rows,
-                nanos / 1e9,
-                (began - started) / 1e9,
-                after.microsPerRow(before, Math.max(1, rows)),
-                heap.mostMiB(),
-                after.gcMillis() - before.gcMillis(),
-                after.microsPerRowByThread(before, Math.max(1, rows)),
-                after.microsPerRowByNeighbour(before, Math.max(1, rows)));
         event.measured = measured.json();
         event.commit();
         return measured;
     }
 
-    /** What so many rows took since a moment, for whoever does not drain. */
-    static Measured measured(long rows, long began, CpuTimes before, long postmaster, HeapWatch heap) {
+    /** Measures time and cost from a moment until now. */
+    Measured since(long began, CpuTimes before, long rows, double startSeconds) {
+        double seconds = (System.nanoTime() - began) / 1e9;
         CpuTimes after = CpuTimes.now(postmaster);
         long each = Math.max(1, rows);
         return new Measured(
                 rows,
-                (System.nanoTime() - began) / 1e9,
-                0,
+                seconds,
+                startSeconds,
                 after.microsPerRow(before, each),
                 heap.mostMiB(),
                 after.gcMillis() - before.gcMillis(),

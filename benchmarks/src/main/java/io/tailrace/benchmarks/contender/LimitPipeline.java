@@ -1,13 +1,20 @@
 package io.tailrace.benchmarks.contender;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;
 import org.postgresql.replication.PGReplicationStream;
@@ -16,7 +23,7 @@ import org.postgresql.replication.PGReplicationStream;
  * The limit: the replication stream as the driver gives it, looked at as far as is needed to count inserts. It confirms nothing to the
  * slot and could not resume.
  */
-final class LimitPipeline implements Pipeline {
+abstract class LimitPipeline extends Pipeline.Threaded {
 
     /** First byte of an insert in the protocol of pgoutput. */
     private static final byte INSERT = 'I';
@@ -25,55 +32,31 @@ final class LimitPipeline implements Pipeline {
 
     private final Servers servers;
     private final Site site;
-    private final Rows rows;
-    private final Thread reader = new Thread(this::read, "limit-reader");
-    private volatile boolean stopping;
-    private volatile @Nullable Exception failure;
 
-    LimitPipeline(Servers servers, Site site, Rows rows) {
+    LimitPipeline(Servers servers, Site site) {
         this.servers = servers;
         this.site = site;
-        this.rows = rows;
     }
 
     @Override
     public void start() {
-        reader.start();
+        threads.start("limit-reader", this::read);
     }
 
-    @Override
-    public long delivered() {
-        Exception failed = failure;
-        if (failed != null) {
-            throw new IllegalStateException("the stream has ended", failed);
-        }
-        return rows.done();
-    }
+    /** Handles an insert as the server sent it. The buffer is valid only during the call. */
+    abstract void take(ByteBuffer message);
 
-    @Override
-    public void close() {
-        stopping = true;
-        try {
-            reader.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        rows.close();
-    }
-
-    private void read() {
+    private void read() throws SQLException {
         try (Connection connection = connect();
                 PGReplicationStream stream = stream(connection)) {
-            while (!stopping) {
+            while (threads.isRunning()) {
                 ByteBuffer message = stream.readPending();
                 if (message == null) {
                     LockSupport.parkNanos(IDLE_NANOS);
                 } else if (message.get(message.position()) == INSERT) {
-                    rows.take(message);
+                    take(message);
                 }
             }
-        } catch (SQLException | RuntimeException e) {
-            failure = e;
         }
     }
 
@@ -96,5 +79,70 @@ final class LimitPipeline implements Pipeline {
                 .withSlotOption("publication_names", site.ownership().publication())
                 .withStatusInterval(10, TimeUnit.SECONDS)
                 .start();
+    }
+
+    private static byte[] bytes(ByteBuffer message) {
+        byte[] bytes = new byte[message.remaining()];
+        message.get(bytes);
+        return bytes;
+    }
+
+    /** Only counts the rows. If asked, it writes pairs of row number and arrival time to a file. */
+    static final class Reading extends LimitPipeline {
+        private static final int MAX_ARRIVALS = 2_000_000;
+
+        private final Optional<Path> file;
+        private final ByteBuffer arrivals;
+
+        Reading(Servers servers, Site site, Optional<Path> file) {
+            super(servers, site);
+            this.file = file;
+            this.arrivals = ByteBuffer.allocate(file.isPresent() ? MAX_ARRIVALS * 2 * Long.BYTES : 0);
+        }
+
+        @Override
+        void take(ByteBuffer message) {
+            if (arrivals.hasRemaining()) {
+                arrivals.putLong(RowNumber.find(bytes(message))).putLong(Measured.nowMicros());
+            }
+            done.incrementAndGet();
+        }
+
+        @Override
+        public void close() throws IOException {
+            super.close();
+            if (file.isPresent()) {
+                Files.write(file.get(), bytes(arrivals.flip()));
+            }
+        }
+    }
+
+    /** Sends each row to Kafka unchanged and without a key. */
+    static final class Producing extends LimitPipeline {
+        private final KafkaProducer<byte[], byte[]> producer;
+        private final String topic;
+
+        Producing(Servers servers, Site site) {
+            super(servers, site);
+            this.producer = servers.producer(Map.of());
+            this.topic = site.limitTopic();
+        }
+
+        @Override
+        void take(ByteBuffer message) {
+            producer.send(new ProducerRecord<>(topic, bytes(message)), (metadata, failure) -> {
+                if (failure == null) {
+                    done.incrementAndGet();
+                } else {
+                    threads.fail(failure);
+                }
+            });
+        }
+
+        @Override
+        public void close() throws IOException {
+            super.close();
+            producer.close(Duration.ofSeconds(5));
+        }
     }
 }

@@ -3,6 +3,9 @@ package io.tailrace.benchmarks.contender;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 
 /**
@@ -60,5 +63,10 @@ public record Measured(
     @JsonIgnore
     public double rowsPerSecond() {
         return rows / seconds;
+    }
+
+    /** The wall clock in microseconds since the epoch, which all processes of a run share. */
+    public static long nowMicros() {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now(Clock.systemUTC()));
     }
 }

@@ -17,62 +17,42 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The peer: Debezium with EventRouter, JSON without schemas, and a plain producer that is waited for at the end of each batch. That is
  * what Debezium Server does with its Kafka sink, without the container around it.
  */
-final class PeerPipeline implements Pipeline {
+final class PeerPipeline extends Pipeline.Threaded {
 
     private final KafkaProducer<byte[], byte[]> producer;
     private final DebeziumEngine<ChangeEvent<byte[], byte[]>> debezium;
-    private final Thread thread;
-    private volatile long acknowledged;
-    private volatile @Nullable Throwable failure;
+    private final String name;
 
     PeerPipeline(Servers servers, Site site, Map<String, String> own) {
-        this.producer = PlainProducer.of(servers);
+        this.producer = servers.producer(Map.of());
         this.debezium = DebeziumEngine.create(KeyValueHeaderChangeEventFormat.of(
                         JsonByteArray.class, JsonByteArray.class, JsonByteArray.class))
                 .using(settings(servers, site, own))
                 .using((success, message, error) ->
-                        failure = error == null ? new IllegalStateException("Debezium has ended: " + message) : error)
+                        threads.fail(new IllegalStateException("Debezium has ended: " + message, error)))
                 .notifying(this::handle)
                 .build();
-        this.thread = new Thread(debezium, "peer-" + site.database());
+        this.name = "peer-" + site.database();
     }
 
     @Override
     public void start() {
-        thread.start();
+        threads.start(name, debezium::run);
     }
 
     @Override
-    public long delivered() {
-        Throwable failed = failure;
-        if (failed != null) {
-            throw new IllegalStateException("Debezium has failed", failed);
-        }
-        return acknowledged;
-    }
-
-    @Override
-    public void close() {
-        try {
+    public void close() throws IOException {
+        try (producer;
+                threads) {
             debezium.close();
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (IOException e) {
-            throw new IllegalStateException("Debezium does not close", e);
-        } finally {
-            producer.close();
         }
     }
 
-    // One thread writes, so that reading and writing the count need not be one step.
-    @SuppressWarnings("NonAtomicVolatileUpdate")
     private void handle(
             List<ChangeEvent<byte[], byte[]>> changes, RecordCommitter<ChangeEvent<byte[], byte[]>> committer)
             throws InterruptedException {
@@ -94,7 +74,7 @@ final class PeerPipeline implements Pipeline {
             committer.markProcessed(changes.get(i));
         }
         committer.markBatchFinished();
-        acknowledged += changes.size();
+        done.addAndGet(changes.size());
     }
 
     private static Properties settings(Servers servers, Site site, Map<String, String> own) {

@@ -1,7 +1,12 @@
 package io.tailrace.benchmarks.contender;
 
-import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.embedded.harness.Threads;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /** A contender at work: from one slot to where its rows go. Single use. */
 interface Pipeline extends AutoCloseable {
@@ -18,28 +23,46 @@ interface Pipeline extends AutoCloseable {
 
     /** Stops, and frees the slot. */
     @Override
-    void close();
+    void close() throws IOException;
 
     /**
      * The pipeline of a contender on a site.
      *
      * @param settings that differ from what is usual: the peer's own, of the configuration for Tailrace
      */
-    static Pipeline of(Contender contender, Servers servers, Site site, ReadRows reads, Map<String, String> settings) {
+    static Pipeline of(
+            Contender contender, Servers servers, Site site, Optional<Path> arrivals, Map<String, String> settings) {
+        String mode = contender == Contender.TAILRACE_MESSAGE ? "message" : "table";
+        Supplier<TailracePipeline> tailrace = () -> new TailracePipeline(servers, site, mode, settings);
         return switch (contender) {
-            case LIMIT_READ -> new LimitPipeline(servers, site, reads);
-            case LIMIT_READ_PRODUCE -> new LimitPipeline(servers, site, new ProducedRows(servers, site.limitTopic()));
-            case PEER_EVENTROUTER -> new PeerPipeline(servers, site, settings);
-            case TAILRACE_TABLE -> EnginePipeline.of(servers, site, OutboxMode.TABLE, settings);
-            case TAILRACE_MESSAGE -> EnginePipeline.of(servers, site, OutboxMode.MESSAGE, settings);
+            case LIMIT_READ -> new LimitPipeline.Reading(servers, site, arrivals);
+            case LIMIT_READ_PRODUCE -> new LimitPipeline.Producing(servers, site);
             case LIMIT_COPY -> new CopyPipeline(servers, site);
-            case TAILRACE_ROUTER -> RouterPipeline.of(servers, site, settings);
-            case TAILRACE_ROUTER_UNAUDITED ->
-                RouterPipeline.of(servers, site, TailraceDefaults.with(settings, "router.routes.audit", "false"));
-            case TAILRACE_WHOLE -> WholePipeline.of(servers, site, settings);
-            case PEER_DB_SCHEDULER -> DbSchedulerPipeline.of(servers, site, settings);
-            case PEER_SKIP_LOCKED -> SkipLockedPipeline.of(servers, site, settings);
-            case TAILRACE_COMMANDS -> CommandsPipeline.of(servers, site, settings);
+            case PEER_EVENTROUTER -> new PeerPipeline(servers, site, settings);
+            case PEER_DB_SCHEDULER -> new DbSchedulerPipeline(servers.jdbcUrl(site), PeerSettings.of(settings));
+            case PEER_SKIP_LOCKED -> new SkipLockedPipeline(servers.jdbcUrl(site), PeerSettings.of(settings));
+            case TAILRACE_TABLE, TAILRACE_MESSAGE -> tailrace.get().engine();
+            case TAILRACE_ROUTER -> tailrace.get().router();
+            case TAILRACE_ROUTER_UNAUDITED -> tailrace.get().withoutAudit().router();
+            case TAILRACE_WHOLE -> tailrace.get().engine().router();
+            case TAILRACE_COMMANDS -> tailrace.get().engine().router().executor();
         };
+    }
+
+    /** A pipeline that runs on its own threads and counts its rows itself. */
+    abstract class Threaded implements Pipeline {
+        final Threads threads = new Threads();
+        final AtomicLong done = new AtomicLong();
+
+        @Override
+        public long delivered() {
+            threads.requireHealthy();
+            return done.get();
+        }
+
+        @Override
+        public void close() throws IOException {
+            threads.close();
+        }
     }
 }

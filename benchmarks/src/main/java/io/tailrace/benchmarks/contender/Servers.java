@@ -1,5 +1,11 @@
 package io.tailrace.benchmarks.contender;
 
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
 /**
  * Where the servers of a run are, both on this machine.
  *
@@ -13,5 +19,16 @@ record Servers(int postgresPort, String bootstrapServers) {
 
     String jdbcUrl(Site site) {
         return "jdbc:postgresql://" + HOST + ":" + postgresPort + "/" + site.database() + "?user=" + USER;
+    }
+
+    /** The producer of all contenders but Tailrace. Its batch size and linger are the same as Tailrace's. */
+    KafkaProducer<byte[], byte[]> producer(Map<String, ?> more) {
+        Map<String, Object> settings = new HashMap<>(more);
+        settings.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+        settings.put(ProducerConfig.ACKS_CONFIG, "all");
+        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024);
+        settings.put(ProducerConfig.LINGER_MS_CONFIG, 5);
+        settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, 32L << 20);
+        return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
 }

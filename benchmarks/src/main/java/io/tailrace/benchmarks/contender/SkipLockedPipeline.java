@@ -1,25 +1,17 @@
 package io.tailrace.benchmarks.contender;
 
+import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Clock;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What many write themselves: threads that each take the oldest job that is due and that nobody has, do it, mark it as done and commit;
  * that come again at once while there are some, and after a while when there are none. With one thread jobs are done in their order.
  */
-final class SkipLockedPipeline implements Pipeline {
+final class SkipLockedPipeline extends Pipeline.Threaded {
 
     private static final String TAKE = """
             SELECT id, key, payload FROM job WHERE done_at IS NULL AND run_at <= now()
@@ -31,67 +23,33 @@ final class SkipLockedPipeline implements Pipeline {
             "UPDATE job SET attempts = attempts + 1, run_at = clock_timestamp() + interval '10 seconds' WHERE id = ?";
 
     private final String jdbcUrl;
-    private final long pollMillis;
-    private final CommandWork work = new CommandWork(Clock.systemUTC());
-    private final List<Thread> threads = new ArrayList<>();
-    private final CountDownLatch stopping = new CountDownLatch(1);
-    private final AtomicLong done = new AtomicLong();
-    private final AtomicReference<@Nullable SQLException> failure = new AtomicReference<>();
+    private final PeerSettings settings;
+    private final CommandWork work = new CommandWork();
 
-    private SkipLockedPipeline(String jdbcUrl, PeerSettings settings) {
+    SkipLockedPipeline(String jdbcUrl, PeerSettings settings) {
         this.jdbcUrl = jdbcUrl;
-        this.pollMillis = settings.poll().toMillis();
-        for (int i = 1; i <= settings.threads(); i++) {
-            threads.add(new Thread(this::serve, "skip-locked-" + i));
-        }
-    }
-
-    static SkipLockedPipeline of(Servers servers, Site site, Map<String, String> settings) {
-        return new SkipLockedPipeline(servers.jdbcUrl(site), PeerSettings.of(settings));
+        this.settings = settings;
     }
 
     @Override
     public void start() {
-        threads.forEach(Thread::start);
-    }
-
-    @Override
-    public long delivered() {
-        SQLException failed = failure.get();
-        if (failed != null) {
-            throw new IllegalStateException("the poller has ended", failed);
-        }
-        return done.get();
-    }
-
-    @Override
-    public void close() {
-        stopping.countDown();
-        try {
-            for (Thread thread : threads) {
-                thread.join();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        for (int i = 1; i <= settings.threads(); i++) {
+            threads.start("skip-locked-" + i, this::serve);
         }
     }
 
-    private void serve() {
+    private void serve() throws SQLException {
         try (Connection connection = DriverManager.getConnection(jdbcUrl)) {
             connection.setAutoCommit(false);
             try (PreparedStatement take = connection.prepareStatement(TAKE);
                     PreparedStatement doneWith = connection.prepareStatement(DONE);
                     PreparedStatement later = connection.prepareStatement(LATER)) {
-                while (stopping.getCount() > 0) {
+                while (threads.isRunning()) {
                     if (!one(connection, take, doneWith, later)) {
-                        var unused = stopping.await(pollMillis, TimeUnit.MILLISECONDS);
+                        Wait.millis(settings.poll().toMillis());
                     }
                 }
             }
-        } catch (SQLException e) {
-            failure.compareAndSet(null, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -1,18 +1,15 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.contender.RowNumber;
+import io.tailrace.embedded.harness.Threads;
+import io.tailrace.embedded.harness.TopicScan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 
 /** When each row was seen for the first time, in microseconds since the epoch. */
 final class Arrivals {
@@ -48,41 +45,16 @@ final class Arrivals {
         }
     }
 
-    /** Reads a topic as any consumer would, on a thread of its own, until it is interrupted. */
-    static final class Reader implements AutoCloseable {
-
-        private final Arrivals arrivals;
-        private final KafkaConsumer<byte[], byte[]> consumer;
-        private final Clock clock;
-        private final Thread thread = new Thread(this::read, "arrivals");
-        private volatile boolean stopping;
-
-        Reader(Arrivals arrivals, KafkaConsumer<byte[], byte[]> consumer, Clock clock) {
-            this.arrivals = arrivals;
-            this.consumer = consumer;
-            this.clock = clock;
-            thread.start();
-        }
-
-        private void read() {
-            while (!stopping) {
-                var records = consumer.poll(Duration.ofMillis(100));
-                long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-                for (ConsumerRecord<byte[], byte[]> row : records) {
-                    arrivals.note(RowNumber.find(row.value()), now);
+    /** Records the arrivals at a consumer until the threads stop, then closes the consumer. */
+    void follow(TopicScan scan, Threads threads) {
+        threads.start("arrivals", () -> {
+            try (scan) {
+                while (threads.isRunning()) {
+                    var records = scan.poll();
+                    long now = Measured.nowMicros();
+                    records.forEach(row -> note(RowNumber.find(row.value()), now));
                 }
             }
-            consumer.close();
-        }
-
-        @Override
-        public void close() {
-            stopping = true;
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        });
     }
 }

@@ -4,17 +4,12 @@ import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.ContenderProcess;
 import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.harness.CommandSql.Kind;
-import java.io.IOException;
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Wait;
 import java.sql.SQLException;
-import java.time.Clock;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * How fast and how soon a contender that is up runs commands: from the insert on, whatever lies between it and the handler. The effects are
@@ -22,8 +17,9 @@ import java.util.concurrent.locks.LockSupport;
  *
  * @param arena whose servers are used
  * @param warmRows that each runs before
+ * @param recording the name of the flight recording, if recordings are wanted
  */
-public record CommandTrial(Arena arena, int warmRows) {
+public record CommandTrial(Arena arena, int warmRows, Contender contender, String recording) {
 
     /** Shows that the contender is up; none of them counts. */
     private static final int PRIMER = 100;
@@ -61,27 +57,19 @@ public record CommandTrial(Arena arena, int warmRows) {
 
     @FunctionalInterface
     private interface Body {
-        Found run(SiteTables tables, Effects effects) throws SQLException, InterruptedException;
+        Found run(Sql sql, Effects effects) throws SQLException;
     }
 
     /** A burst over many keys: from the first insert to the last effect. */
-    public Outcome drain(Contender contender, String recording, int commands, int keys)
-            throws IOException, SQLException, InterruptedException, ExecutionException {
-        return run(
-                contender,
-                recording,
-                List.of(),
-                (tables, effects) -> burst(contender, tables, effects, commands, Kind.ofKeys(keys)));
+    public Outcome drain(int commands, int keys) throws Exception {
+        return run(List.of(), (sql, effects) -> burst(sql, effects, commands, Kind.ofKeys(keys)));
     }
 
     /** A burst of one key. A peer keeps its order only with one thread, and gets one. */
-    public Outcome hotKey(Contender contender, String recording, int commands)
-            throws IOException, SQLException, InterruptedException, ExecutionException {
+    public Outcome hotKey(int commands) throws Exception {
         return run(
-                contender,
-                recording,
                 contender.isTailrace() ? List.of() : List.of("--set=threads=1"),
-                (tables, effects) -> burst(contender, tables, effects, commands, Kind.hot()));
+                (sql, effects) -> burst(sql, effects, commands, Kind.hot()));
     }
 
     /**
@@ -91,14 +79,13 @@ public record CommandTrial(Arena arena, int warmRows) {
      * @param behind rows behind the head
      * @param arriving rows of that key that come each second all the while
      */
-    public Outcome behind(Contender contender, String recording, int behind, int arriving)
-            throws IOException, SQLException, InterruptedException, ExecutionException {
-        return run(contender, recording, List.of(), (tables, effects) -> {
-            tables.run(
+    public Outcome behind(int behind, int arriving) throws Exception {
+        return run(List.of(), (sql, effects) -> {
+            sql.execute(
                     CommandSql.fill(contender, BURST, BURST + 1, 1, Kind.hot().failing("true")));
-            tables.run(CommandSql.fill(contender, BURST + 1, BURST + 1 + behind, PER_TRANSACTION, Kind.hot()));
+            sql.execute(CommandSql.fill(contender, BURST + 1, BURST + 1 + behind, PER_TRANSACTION, Kind.hot()));
             // As long as is waited for, and some more: what is late is written at once.
-            PacedWriter writer = writer(contender, tables, arriving, 2 * Effects.PATIENCE_SECONDS, Kind.hot());
+            PacedWriter writer = writer(sql, arriving, 2 * Effects.PATIENCE_SECONDS, Kind.hot());
             writer.start();
             int more;
             try {
@@ -122,16 +109,15 @@ public record CommandTrial(Arena arena, int warmRows) {
      *
      * @param leadInSeconds at the same rate before what is measured: what a server has compiled after days, these JVMs have not yet
      */
-    public Outcome latency(Contender contender, String recording, int perSecond, int leadInSeconds, int seconds)
-            throws IOException, SQLException, InterruptedException, ExecutionException {
-        return run(contender, recording, List.of(), (tables, effects) -> {
+    public Outcome latency(int perSecond, int leadInSeconds, int seconds) throws Exception {
+        return run(List.of(), (sql, effects) -> {
             Kind kind = Kind.ofKeys(PACED).failing("n % 100 = 7");
             long longest = leadInSeconds + seconds + TimeUnit.MINUTES.toSeconds(1);
-            PacedWriter writer = writer(contender, tables, perSecond, longest, kind);
+            PacedWriter writer = writer(sql, perSecond, longest, kind);
             writer.start();
-            pause(leadInSeconds);
+            Wait.millis(1000L * leadInSeconds);
             int from = writer.next();
-            pause(seconds);
+            Wait.millis(1000L * seconds);
             int to = writer.next();
             int all = writer.stop();
             effects.await(PACED, PACED + all);
@@ -142,51 +128,39 @@ public record CommandTrial(Arena arena, int warmRows) {
         });
     }
 
-    private static Found burst(Contender contender, SiteTables tables, Effects effects, int commands, Kind kind)
-            throws SQLException {
-        long began = ChronoUnit.MICROS.between(Instant.EPOCH, Clock.systemUTC().instant());
-        tables.run(CommandSql.fill(contender, BURST, BURST + commands, PER_TRANSACTION, kind));
+    private Found burst(Sql sql, Effects effects, int commands, Kind kind) throws SQLException {
+        long began = Measured.nowMicros();
+        sql.execute(CommandSql.fill(contender, BURST, BURST + commands, PER_TRANSACTION, kind));
         effects.await(BURST, BURST + commands);
         double seconds = (effects.lastMicros(BURST, BURST + commands) - began) / 1e6;
         return new Found(commands / seconds, Optional.empty(), commands, effects.outOfOrder(BURST, BURST + commands));
     }
 
-    private static PacedWriter writer(Contender contender, SiteTables tables, int perSecond, long seconds, Kind kind) {
+    private PacedWriter writer(Sql sql, int perSecond, long seconds, Kind kind) {
         String numbers = "generate_series(?::bigint + %1$d, ?::bigint + %1$d) n".formatted(PACED);
         return new PacedWriter(
-                tables.jdbcUrl(),
+                sql,
                 CommandSql.write(contender, numbers, kind),
                 Shape.ONE,
                 perSecond,
-                Math.toIntExact(seconds * perSecond),
-                Clock.systemUTC());
+                Math.toIntExact(seconds * perSecond));
     }
 
-    private Outcome run(Contender contender, String recording, List<String> more, Body body)
-            throws IOException, SQLException, InterruptedException, ExecutionException {
+    private Outcome run(List<String> more, Body body) throws Exception {
         Ground ground = arena.ground(contender);
         ground.warm().beginHere();
-        ground.warm().run(CommandSql.fill(contender, 0, warmRows, PER_TRANSACTION, Kind.ofKeys(WARM_KEYS)));
+        ground.warm().sql().execute(CommandSql.fill(contender, 0, warmRows, PER_TRANSACTION, Kind.ofKeys(WARM_KEYS)));
         ground.bench().beginHere();
-        ground.makeSlots();
-        arena.topics().reset(List.of());
-        try (ContenderJvm jvm = arena.start(contender, Optional.of(recording), new ArrayList<>(more));
-                Effects effects = new Effects(ground.bench().jdbcUrl())) {
+        arena.reset(contender);
+        try (ContenderJvm jvm = arena.start(contender, Optional.of(recording), more);
+                Effects effects = new Effects(ground.bench().sql().connect())) {
             jvm.await(ContenderProcess.FOLLOWING);
-            ground.bench().run(CommandSql.fill(contender, 0, PRIMER, 1, Kind.ofKeys(PRIMER)));
+            ground.bench().sql().execute(CommandSql.fill(contender, 0, PRIMER, 1, Kind.ofKeys(PRIMER)));
             effects.await(0, PRIMER);
-            Found found = body.run(ground.bench(), effects);
+            Found found = body.run(ground.bench().sql(), effects);
             jvm.send(ContenderProcess.STOP + (PRIMER + found.commands()));
-            Measured measured = Measured.of(jvm.await(ContenderProcess.RESULT));
-            jvm.awaitEnd();
+            Measured measured = jvm.result();
             return new Outcome(found.perSecond(), found.latency(), measured, found.outOfOrder(), effects.doubled());
-        }
-    }
-
-    private static void pause(long seconds) {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
-            LockSupport.parkNanos(left);
         }
     }
 }

@@ -1,101 +1,35 @@
 package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.ContenderProcess;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import io.tailrace.benchmarks.contender.Measured;
+import io.tailrace.embedded.harness.JavaProcess;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
-/** A contender's JVM, on this one's class path. Does not outlive it. Not thread-safe. */
-public final class ContenderJvm implements AutoCloseable {
+/** A running {@link ContenderProcess}. */
+final class ContenderJvm extends JavaProcess {
 
-    private static final int TAIL_LINES = 30;
+    /** A contender that stalls ends by itself, so this limit is never the first to apply. */
+    private static final Duration TIMEOUT = Duration.ofDays(1);
 
-    private final Process process;
-    private final BufferedReader lines;
-    private final Path log;
-    private final Thread exitHook;
-
-    private ContenderJvm(Process process, Path log) {
-        this.process = process;
-        this.log = log;
-        this.lines = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        this.exitHook = new Thread(process::destroyForcibly);
-        Runtime.getRuntime().addShutdownHook(exitHook);
+    ContenderJvm(List<String> command, Path log) {
+        super("the contender", CLASS_PATH, command, log);
     }
 
-    /**
-     * Starts one. Heap apart the JVM is left to choose, as it is for a user.
-     *
-     * @param options for the JVM
-     * @param arguments of {@link ContenderProcess}
-     * @param log takes what it says on standard error
-     */
-    static ContenderJvm start(List<String> options, List<String> arguments, Path log) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(options);
-        command.add(ContenderProcess.class.getName());
-        command.addAll(arguments);
-        ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());
-        builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
-        return new ContenderJvm(builder.start(), log);
+    /** Waits for a line with the prefix and returns the rest of it. */
+    String await(String prefix) {
+        return awaitLine("'" + prefix.strip() + "'", line -> line.startsWith(prefix), TIMEOUT)
+                .substring(prefix.length());
     }
 
-    /** Waits for a line that begins so, and gives what follows. */
-    public String await(String beginning) throws IOException {
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-            if (line.startsWith(beginning)) {
-                return line.substring(beginning.length());
-            }
+    /** Waits for the measurement and for a successful exit. */
+    Measured result() {
+        Measured measured = Measured.of(await(ContenderProcess.RESULT));
+        int status = awaitExit(EXIT_TIMEOUT);
+        if (status != 0) {
+            throw failure("ended with " + status);
         }
-        throw new IllegalStateException("the contender ended without '" + beginning.strip() + "':\n" + tail());
-    }
-
-    void send(String line) throws IOException {
-        OutputStream in = process.getOutputStream();
-        in.write((line + "\n").getBytes(StandardCharsets.UTF_8));
-        in.flush();
-    }
-
-    /** Waits for its end, which must be a good one. */
-    public void awaitEnd() throws InterruptedException {
-        if (!process.waitFor(90, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("the contender does not end:\n" + tail());
-        }
-        if (process.exitValue() != 0) {
-            throw new IllegalStateException("the contender ended with " + process.exitValue() + ":\n" + tail());
-        }
-    }
-
-    @Override
-    public void close() {
-        process.destroyForcibly();
-        try {
-            process.waitFor();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        try {
-            Runtime.getRuntime().removeShutdownHook(exitHook);
-        } catch (IllegalStateException exiting) {
-            // The hook does the same.
-        }
-    }
-
-    private String tail() {
-        try {
-            List<String> all = Files.readAllLines(log);
-            return String.join("\n", all.subList(Math.max(0, all.size() - TAIL_LINES), all.size()));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return measured;
     }
 }

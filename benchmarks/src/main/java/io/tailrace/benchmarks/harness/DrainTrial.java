@@ -1,7 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.ContenderProcess;
 import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.contender.Site;
 import java.io.IOException;
@@ -24,12 +23,11 @@ public record DrainTrial(Arena arena, int rows) {
      *
      * @param recording name of its flight recording, if recordings are wanted
      */
-    public Measured of(Contender contender, String recording) throws IOException, SQLException, InterruptedException {
+    public Measured of(Contender contender, String recording) throws IOException, SQLException {
         Measured measured;
         List<String> arguments = List.of("--rows", Integer.toString(rows));
         try (ContenderJvm jvm = arena.start(contender, Optional.of(recording), arguments)) {
-            measured = Measured.of(jvm.await(ContenderProcess.RESULT));
-            jvm.awaitEnd();
+            measured = jvm.result();
         }
         if (measured.rows() < rows / 2) {
             throw new IllegalStateException(

@@ -1,80 +1,53 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.time.Duration;
+import java.util.Map;
 
-/** What handlers wrote: one row for each command that is done. Not thread-safe. */
-final class Effects implements AutoCloseable {
+/** Queries the rows that handlers write, one for each command that ran. Ranges of command numbers exclude their end. */
+record Effects(Connection connection) implements AutoCloseable {
 
     static final long PATIENCE_SECONDS = 300;
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-    private final Connection connection;
-
-    Effects(String jdbcUrl) throws SQLException {
-        this.connection = DriverManager.getConnection(jdbcUrl);
-    }
-
-    /** Waits until each of the commands {@code from} to {@code to} - 1 has one. */
+    /** Waits until all commands of the range have run. */
     void await(int from, int to) throws SQLException {
-        long began = System.nanoTime();
-        while (count(from, to) < to - from) {
-            if (System.nanoTime() - began > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-                throw new IllegalStateException("%d commands of %d have run".formatted(count(from, to), to - from));
-            }
-            LockSupport.parkNanos(LOOK_NANOS);
+        int wanted = to - from;
+        String count = "SELECT count(DISTINCT number)" + range(from, to);
+        // Counting takes CPU time from the contender, so the cheap check of the sequence comes first.
+        boolean done = Wait.until(
+                Duration.ofSeconds(PATIENCE_SECONDS),
+                200,
+                () -> number("SELECT last_value FROM effect_seq_seq") >= wanted && number(count) >= wanted);
+        if (!done) {
+            throw new IllegalStateException("%d commands of %d have run".formatted(number(count), wanted));
         }
     }
 
-    /** Commands of these that have run. Nothing is counted before there can be so many: counting costs the one who is measured. */
-    private long count(int from, int to) throws SQLException {
-        return number("SELECT last_value FROM effect_seq_seq WHERE last_value >= ? AND ? > 0", to - from, to) == 0
-                ? 0
-                : number("SELECT count(DISTINCT number) FROM effect WHERE number >= ? AND number < ?", from, to);
-    }
-
-    /** Effects beyond the one that each command is to have. */
     int doubled() throws SQLException {
-        return (int) number(
-                "SELECT count(*) - count(DISTINCT number) FROM effect WHERE number >= ? AND number < ?",
-                0,
-                Integer.MAX_VALUE);
+        return (int) number("SELECT count(*) - count(DISTINCT number) FROM effect WHERE number >= 0");
     }
 
-    /** Of these commands, those that came after a later one of their key. */
+    /** Counts the commands that ran after a later one of their key. */
     int outOfOrder(int from, int to) throws SQLException {
-        return (int) number("""
-                SELECT count(*) FROM (
-                    SELECT number, max(number) OVER (PARTITION BY key ORDER BY seq) AS latest FROM effect
-                        WHERE number >= ? AND number < ?) run
-                    WHERE number < latest""", from, to);
+        String runs = "SELECT number, max(number) OVER (PARTITION BY key ORDER BY seq) AS latest" + range(from, to);
+        return (int) number("SELECT count(*) FROM (" + runs + ") run WHERE number < latest");
     }
 
-    /** When the last of these commands wrote its effect, in microseconds since the epoch. */
+    /** The time of the last effect, in microseconds since the epoch. */
     long lastMicros(int from, int to) throws SQLException {
-        return number("""
-                SELECT (EXTRACT(epoch FROM max(written_at)) * 1000000)::bigint FROM effect
-                    WHERE number >= ? AND number < ?""", from, to);
+        return number("SELECT (EXTRACT(epoch FROM max(written_at)) * 1000000)::bigint" + range(from, to));
     }
 
-    /** Notes when these commands began first, {@code from} as number 0. */
+    /** Records when each command first started, with {@code from} as row 0. */
     void note(Arrivals arrivals, int from, int to) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(
-                "SELECT number, began_micros FROM effect WHERE number >= ? AND number < ?")) {
-            statement.setLong(1, from);
-            statement.setLong(2, to);
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    arrivals.note((int) rows.getLong(1) - from, rows.getLong(2));
-                }
-            }
-        }
+        Sql.forEach(
+                connection,
+                "SELECT number, began_micros" + range(from, to),
+                row -> Map.entry(row.getInt(1), row.getLong(2)),
+                start -> arrivals.note(start.getKey() - from, start.getValue()));
     }
 
     @Override
@@ -82,13 +55,11 @@ final class Effects implements AutoCloseable {
         connection.close();
     }
 
-    private long number(String sql, long from, long to) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setLong(1, from);
-            statement.setLong(2, to);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() ? row.getLong(1) : 0;
-            }
-        }
+    private static String range(int from, int to) {
+        return " FROM effect WHERE number >= " + from + " AND number < " + to;
+    }
+
+    private long number(String query) throws SQLException {
+        return Sql.list(connection, query, row -> row.getLong(1)).get(0);
     }
 }

@@ -3,12 +3,11 @@ package io.tailrace.benchmarks.harness;
 import io.tailrace.benchmarks.contender.Contender.Outbox;
 import io.tailrace.benchmarks.contender.Site;
 import io.tailrace.embedded.EmbeddedPostgres;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
+import io.tailrace.embedded.harness.Sql;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.function.Function;
 
 /**
  * A PostgreSQL server with the outbox of one kind, once to get warm with and once to be measured with. Each kind has a server of its
@@ -47,7 +46,7 @@ public final class Ground implements AutoCloseable {
 
     private SiteTables site(Site site, Outbox outbox) {
         server.createDatabase(site.database());
-        return new SiteTables(site, outbox, server.jdbcUrl(site.database()));
+        return new SiteTables(site, outbox, new Sql(server.jdbcUrl(site.database())));
     }
 
     int port() {
@@ -60,20 +59,17 @@ public final class Ground implements AutoCloseable {
     }
 
     /** Where is measured. */
-    public SiteTables bench() {
+    SiteTables bench() {
         return bench;
     }
 
     /** Writes what drains will carry. */
     public void fill(int warmRows, int rows, Shape shape) throws SQLException {
-        warm.beginHere();
+
         warm.fill(warmRows, shape);
-        bench.beginHere();
+
         bench.fill(rows, shape);
-        try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
-                Statement statement = connection.createStatement()) {
-            statement.execute("CHECKPOINT");
-        }
+        bench.sql().execute("CHECKPOINT");
     }
 
     /** Gives the next contender its slots. */
@@ -84,27 +80,13 @@ public final class Ground implements AutoCloseable {
 
     /** As the server itself says. */
     public String version() throws SQLException {
-        return ask("SHOW server_version", answer -> answer);
+        return bench.sql().texts("SHOW server_version").get(0);
     }
 
-    /** The server's first process, the parent of all others; 0 if the system does not tell. */
-    long postmaster() throws SQLException {
-        // While the session is there, and so its process.
-        return ask(
-                "SELECT pg_backend_pid()",
-                answer -> ProcessHandle.of(Long.parseLong(answer))
-                        .flatMap(ProcessHandle::parent)
-                        .map(ProcessHandle::pid)
-                        .orElse(0L));
-    }
-
-    private <T> T ask(String question, Function<String, T> reading) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
-                Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(question)) {
-            row.next();
-            return reading.apply(row.getString(1));
-        }
+    /** The process id of the postmaster, the parent of all server processes. */
+    long postmaster() throws IOException {
+        Path file = server.dataDirectory().resolve("postmaster.pid");
+        return Long.parseLong(Files.readAllLines(file).get(0));
     }
 
     @Override

@@ -2,118 +2,112 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.ContenderProcess;
+import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.contender.Site;
-import java.io.IOException;
+import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.Threads;
+import io.tailrace.embedded.harness.Wait;
 import java.nio.file.Path;
-import java.sql.SQLException;
-import java.time.Clock;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntToLongFunction;
 
-/**
- * How soon a contender that keeps up brings a row to its readers. Runs while rows are written at a steady rate.
- *
- * @param arena whose servers are used
- * @param shape of transactions
- * @param rowsPerSecond that are written
- * @param seconds for which is measured
- */
+/** Measures how soon a contender delivers rows that are written at a steady rate. */
 public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seconds) {
 
-    /** From the first row that came to the first that counts. */
+    /** From the first delivered row to the first measured one. */
     private static final long SETTLE_SECONDS = 5;
 
-    /** From the moment at which a command is written to the one at which it is due. */
+    /** From the insert of a command to when it is due. */
     private static final long AHEAD_MICROS = TimeUnit.SECONDS.toMicros(3);
 
-    /** Of the rows of a contender, from their commit on. */
-    public Latency ofRows(Contender contender, Optional<String> recording)
-            throws IOException, SQLException, InterruptedException {
-        return measure(contender, recording, () -> List.of(rows(contender)));
-    }
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /**
-     * Of commands, from the instant on at which they are due, while rows are written too.
+     * Rows of one kind, from their writer to their reader.
      *
-     * @param commandsPerSecond that fall due
+     * @param since when a row's latency starts, in microseconds since the epoch
+     * @param topic empty if the contender records the arrivals itself
      */
-    public Latency ofCommands(Contender contender, Optional<String> recording, int commandsPerSecond)
-            throws IOException, SQLException, InterruptedException {
-        return measure(contender, recording, () -> List.of(commands(contender, commandsPerSecond), rows(contender)));
-    }
+    private record Track(PacedWriter writer, Arrivals arrivals, IntToLongFunction since, Optional<String> topic) {
 
-    private Track rows(Contender contender) throws SQLException {
-        int mostRows = most(rowsPerSecond);
-        PacedWriter writer = new PacedWriter(
-                arena.ground(contender).bench().jdbcUrl(),
-                RowSql.write(contender.outbox(), RowSql.NUMBERED),
-                shape,
-                rowsPerSecond,
-                mostRows,
-                Clock.systemUTC());
-        return Track.fromCommit(writer, mostRows, contender.topic(Site.BENCH));
-    }
-
-    private Track commands(Contender contender, int commandsPerSecond) throws SQLException {
-        int mostRows = most(commandsPerSecond);
-        long step = TimeUnit.SECONDS.toMicros(1) / commandsPerSecond;
-        long first = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now(Clock.systemUTC())) + AHEAD_MICROS;
-        PacedWriter writer = new PacedWriter(
-                arena.ground(contender).bench().jdbcUrl(),
-                RowSql.schedule(RowSql.NUMBERED, first, step),
-                Shape.ONE,
-                commandsPerSecond,
-                mostRows,
-                Clock.systemUTC());
-        return Track.fromInstant(writer, mostRows, row -> first + row * step, Site.BENCH.commandsTopic());
-    }
-
-    /** Writers that have not begun: their time starts when they are made. */
-    @FunctionalInterface
-    private interface Tracks {
-        List<Track> make() throws SQLException;
-    }
-
-    /** Of the first track. */
-    private Latency measure(Contender contender, Optional<String> recording, Tracks ready)
-            throws IOException, SQLException, InterruptedException {
-        Path written = arena.file("arrivals");
-        List<String> arguments = List.of("--arrivals", written.toString());
-        try (ContenderJvm jvm = arena.start(contender, recording, arguments)) {
-            jvm.await(ContenderProcess.FOLLOWING);
-            List<Track> tracks = ready.make();
-            try {
-                tracks.forEach(track -> track.start(arena.topics()));
-                tracks.forEach(Track::awaitFirst);
-                pause(SETTLE_SECONDS);
-                tracks.forEach(Track::begin);
-                pause(seconds);
-                tracks.forEach(Track::end);
-                int all = 0;
-                for (Track track : tracks) {
-                    all += track.stop();
-                }
-                jvm.send(ContenderProcess.STOP + all);
-            } finally {
-                tracks.forEach(Track::close);
+        void await(int rows) {
+            if (topic.isPresent() && !Wait.until(TIMEOUT, 10, () -> arrivals.seen() >= rows)) {
+                throw new IllegalStateException("%d rows of %d came".formatted(arrivals.seen(), rows));
             }
-            jvm.awaitEnd();
-            return tracks.get(0).latency(written);
         }
     }
 
-    private int most(int perSecond) {
-        return Math.toIntExact((seconds + SETTLE_SECONDS + 2 * Track.PATIENCE_SECONDS) * perSecond);
+    /** Times events from their commit. If {@code commandsPerSecond} is above 0, times commands from when they are due while events flow. */
+    public Latency measure(Contender contender, Optional<String> recording, int commandsPerSecond) throws Exception {
+        SiteTables tables = arena.ground(contender).bench();
+        tables.beginHere();
+        arena.reset(contender);
+        Path recorded = arena.file("arrivals");
+        try (ContenderJvm jvm = arena.start(contender, recording, List.of("--arrivals", recorded.toString()));
+                Threads readers = new Threads()) {
+            jvm.await(ContenderProcess.FOLLOWING);
+            // A writer's schedule starts when it is created.
+            List<Track> tracks = commandsPerSecond == 0
+                    ? List.of(events(tables.sql(), contender))
+                    : List.of(commands(tables.sql(), commandsPerSecond), events(tables.sql(), contender));
+            for (Track track : tracks) {
+                track.topic()
+                        .map(arena.topics()::scan)
+                        .ifPresent(scan -> track.arrivals().follow(scan, readers));
+                track.writer().start();
+            }
+            tracks.forEach(track -> track.await(1));
+            Track measured = tracks.get(0);
+            Wait.millis(1000 * SETTLE_SECONDS);
+            int from = measured.writer().next();
+            Wait.millis(1000L * seconds);
+            int to = measured.writer().next();
+            int all = 0;
+            for (Track track : tracks) {
+                int written = track.writer().stop();
+                readers.requireHealthy();
+                track.await(written);
+                all += written;
+            }
+            jvm.send(ContenderProcess.STOP + all);
+            jvm.result();
+            if (measured.topic().isEmpty()) {
+                measured.arrivals().load(recorded);
+            }
+            return Latency.of(measured.since(), measured.arrivals(), from, to);
+        }
     }
 
-    private static void pause(long seconds) {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
-            LockSupport.parkNanos(left);
-        }
+    private Track events(Sql sql, Contender contender) {
+        int maxRows = maxRows(rowsPerSecond);
+        String insert = RowSql.write(contender.outbox(), RowSql.NUMBERED);
+        PacedWriter writer = new PacedWriter(sql, insert, shape, rowsPerSecond, maxRows);
+        return new Track(writer, new Arrivals(maxRows), writer::commitMicros, contender.topic(Site.BENCH));
+    }
+
+    private Track commands(Sql sql, int perSecond) {
+        long step = TimeUnit.SECONDS.toMicros(1) / perSecond;
+        long first = Measured.nowMicros() + AHEAD_MICROS;
+        String insert = RowSql.schedule(RowSql.NUMBERED, first, step);
+        PacedWriter writer = new PacedWriter(sql, insert, Shape.ONE, perSecond, maxRows(perSecond));
+        Arrivals arrivals = new Arrivals(maxRows(perSecond));
+        IntToLongFunction since = row -> {
+            long due = first + row * step;
+            if (writer.commitMicros(row) > due) {
+                throw new IllegalStateException("row %d was committed after its instant".formatted(row));
+            }
+            if (arrivals.micros(row) < due) {
+                throw new IllegalStateException("row %d came before its instant".formatted(row));
+            }
+            return due;
+        };
+        return new Track(writer, arrivals, since, Optional.of(Site.BENCH.commandsTopic()));
+    }
+
+    private int maxRows(int perSecond) {
+        return Math.toIntExact((seconds + SETTLE_SECONDS + 2 * TIMEOUT.toSeconds()) * perSecond);
     }
 }

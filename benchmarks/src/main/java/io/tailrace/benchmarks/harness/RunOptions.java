@@ -1,26 +1,21 @@
 package io.tailrace.benchmarks.harness;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.benchmarks.contender.Contender;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What every side-by-side run takes on its command line, and how it ends. */
+/** The options of every benchmark. */
 public final class RunOptions {
 
     private enum Format {
@@ -72,75 +67,93 @@ public final class RunOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
 
-    /** For the command line. */
-    public RunOptions() {}
+    private List<Contender> chosen = List.of();
+    private int warmRows;
 
-    /** Something that is run and reported; fails with an {@link IllegalStateException} that says who did not do his work. */
-    @FunctionalInterface
-    public interface Run<R> {
-        R run() throws Exception;
-    }
-
-    /**
-     * Who takes part.
-     *
-     * @param usual when nothing else is said
-     * @param usualWarmUp when nothing else is said
-     * @throws IllegalArgumentException when that makes no sense
-     */
-    public Lineup lineup(List<Contender> usual, int usualWarmUp) {
-        Map<Contender, Map<String, String>> settings = new HashMap<>();
-        for (Contender contender : Contender.values()) {
-            if (contender == Contender.PEER_EVENTROUTER || (contender.runsCommands() && !contender.isTailrace())) {
-                settings.put(contender, peer);
-            } else if (contender.isTailrace()) {
-                settings.put(contender, tailrace);
-            }
+    /** Applies a benchmark's defaults and checks these options. */
+    public void resolve(List<Contender> defaultContenders, int defaultWarmUp) {
+        try {
+            chosen = contenders == null
+                    ? defaultContenders
+                    : contenders.stream().map(Contender::of).toList();
+        } catch (IllegalArgumentException unknown) {
+            require(false, String.valueOf(unknown.getMessage()));
         }
-        return new Lineup(
-                contenders == null
-                        ? usual
-                        : contenders.stream().map(Contender::of).toList(),
-                warmUp != null ? warmUp : usualWarmUp,
-                runs,
-                heap,
-                java,
-                settings,
-                Optional.ofNullable(recordings));
+        warmRows = warmUp == null ? defaultWarmUp : warmUp;
+        require(!chosen.isEmpty(), "--contenders must name one");
+        requireRange("--warm-up", warmRows, 1000, 10_000_000);
+        requireRange("--runs", runs, 1, 100);
     }
 
-    /** As if it had been given with {@code --tailrace}. */
+    /** Reports a usage error unless the condition holds. */
+    public void require(boolean condition, String message) {
+        if (!condition) {
+            throw new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
+        }
+    }
+
+    public void requireRange(String option, int value, int min, int max) {
+        require(value >= min && value <= max, option + " must be " + min + " to " + max);
+    }
+
+    public void requireAmong(List<Contender> allowed) {
+        require(allowed.containsAll(chosen), "--contenders must be of " + Contender.texts(allowed));
+    }
+
+    public void requireRows(int rows, Shape shape) {
+        requireRange("--rows", rows, 1000, 10_000_000);
+        int each = shape.rowsPerTransaction();
+        require(rows % each == 0 && warmRows % each == 0, "--rows and --warm-up must be whole hundreds");
+    }
+
+    public String benchmark() {
+        return Objects.requireNonNull(spec).name();
+    }
+
+    public List<Contender> contenders() {
+        return chosen;
+    }
+
+    public int warmRows() {
+        return warmRows;
+    }
+
+    public int runs() {
+        return runs;
+    }
+
+    public String heap() {
+        return heap;
+    }
+
+    public List<String> java() {
+        return java;
+    }
+
+    public boolean isJson() {
+        return output == Format.JSON;
+    }
+
+    Optional<Path> recordings() {
+        return Optional.ofNullable(recordings);
+    }
+
+    /** Adds a setting as {@code --tailrace} does. */
     public void tailrace(String key, String value) {
         tailrace.put(key, value);
     }
 
-    /** What the command line asks for, or its refusal. */
-    public <P> P plan(Supplier<P> plan) {
-        try {
-            return plan.get();
-        } catch (IllegalArgumentException nonsense) {
-            throw new ParameterException(
-                    Objects.requireNonNull(spec).commandLine(), String.valueOf(nonsense.getMessage()));
+    /** The settings that differ from the defaults, by contender name. */
+    public Map<String, Map<String, String>> unusual() {
+        Map<String, Map<String, String>> unusual = new TreeMap<>();
+        for (Contender contender : Contender.values()) {
+            if (contender.isTailrace()) {
+                unusual.put(contender.text(), tailrace);
+            } else if (contender == Contender.PEER_EVENTROUTER || contender.runsCommands()) {
+                unusual.put(contender.text(), peer);
+            }
         }
-    }
-
-    /** Runs, and prints what came out; returns the exit code. */
-    public <R> int print(Run<R> run, Function<R, String> table) throws Exception {
-        if (recordings != null) {
-            Files.createDirectories(recordings);
-        }
-        R report;
-        try {
-            report = run.run();
-        } catch (IllegalStateException failed) {
-            System.err.println("The run failed: " + failed.getMessage());
-            return 1;
-        }
-        PrintWriter out = new PrintWriter(System.out, true);
-        out.println(
-                output == Format.JSON
-                        ? new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(report)
-                        : table.apply(report));
-        return 0;
+        unusual.values().removeIf(Map::isEmpty);
+        return unusual;
     }
 }

@@ -1,23 +1,24 @@
 package io.tailrace.benchmarks.harness;
 
+import java.util.Locale;
+
 /** How rows are spread over transactions. */
 public enum Shape {
     /** One row in each: what a service writes. */
-    ONE("one", 1),
+    ONE(1),
     /** A hundred in each: what a batch writes. */
-    HUNDRED("hundred", 100);
+    HUNDRED(100);
 
-    private final String text;
     private final int rowsPerTransaction;
 
-    Shape(String text, int rowsPerTransaction) {
-        this.text = text;
+    Shape(int rowsPerTransaction) {
+
         this.rowsPerTransaction = rowsPerTransaction;
     }
 
     /** As in reports and on the command line. */
     public String text() {
-        return text;
+        return name().toLowerCase(Locale.ROOT);
     }
 
     /** Rows of a transaction. */

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.OptionalDouble;
 
 /** Of small samples, and of latencies. */
-final class Statistics {
+public final class Statistics {
 
     private Statistics() {}
 
     /** The middle one, or the mean of the two in the middle; empty of nothing. */
-    static OptionalDouble median(List<Double> values) {
+    public static OptionalDouble median(List<Double> values) {
         if (values.isEmpty()) {
             return OptionalDouble.empty();
         }

@@ -1,26 +1,21 @@
-package io.tailrace.benchmarks.commands;
+package io.tailrace.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.benchmarks.CommandsBenchmark.Trial;
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.harness.CommandTrial.Outcome;
 import io.tailrace.benchmarks.harness.Latency;
-import io.tailrace.benchmarks.harness.Lineup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CommandsReportTest {
-
-    private static final CommandsPlan PLAN = new CommandsPlan(
-            new Lineup(Contender.COMMANDS, 10_000, 3, "512m", List.of(), Map.of(), Optional.empty()),
-            List.of(Trial.values()),
-            new CommandsPlan.Sizes(30_000, 1_000, 10_000, 300, 500, 60, 20));
 
     private static final Contender OWN = Contender.TAILRACE_COMMANDS;
     private static final Contender PEER = Contender.PEER_SKIP_LOCKED;
@@ -69,13 +64,13 @@ class CommandsReportTest {
         assertThat(json.at("/contenders/tailrace-commands")).isEmpty();
         assertThat(json.at("/contenders/peer-skip-locked").has("p50Ms")).isFalse();
         assertThat(json.get("goals")).isEmpty();
-        assertThat(CommandsTable.of(CommandsReport.of(PLAN, "18", List.of()))).contains("tailrace-commands", "-");
+        assertThat(report(List.of()).text()).contains("tailrace-commands", "-");
     }
 
     @Test
     void peersHaveNoHeadThatOthersWaitBehind() {
-        assertThat(CommandsPlan.has(PEER, Trial.BEHIND)).isFalse();
-        assertThat(CommandsPlan.has(OWN, Trial.BEHIND)).isTrue();
+        assertThat(Trial.BEHIND.appliesTo(PEER)).isFalse();
+        assertThat(Trial.BEHIND.appliesTo(OWN)).isTrue();
     }
 
     private static JsonNode goals(double perSecond, double hot, double behind, double p50) {
@@ -88,15 +83,19 @@ class CommandsReportTest {
                 .get("goals");
     }
 
-    private static JsonNode json(List<CommandsTrial> trials) {
-        return new ObjectMapper().valueToTree(CommandsReport.of(PLAN, "18", trials));
+    private static JsonNode json(List<Consumer<CommandsBenchmark>> trials) {
+        return Reports.json(report(trials));
     }
 
-    private static CommandsTrial trial(
+    private static Consumer<CommandsBenchmark> trial(
             Contender contender, Trial trial, int run, double perSecond, @Nullable Latency latency) {
         Measured measured =
                 new Measured(30_000, 10, 0, 100, 50, 0, Map.of(), Map.of("broker", 50.0, "postgresql", 200.0));
-        return new CommandsTrial(
+        return benchmark -> benchmark.add(
                 contender, trial, run, new Outcome(perSecond, Optional.ofNullable(latency), measured, 0, 0));
+    }
+
+    private static Report report(List<Consumer<CommandsBenchmark>> trials) {
+        return Reports.of(new CommandsBenchmark(), trials);
     }
 }

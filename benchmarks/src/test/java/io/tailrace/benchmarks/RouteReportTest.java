@@ -1,29 +1,15 @@
-package io.tailrace.benchmarks.route;
+package io.tailrace.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.harness.Lineup;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class RouteReportTest {
-
-    private static final RoutePlan PLAN = new RoutePlan(
-            new Lineup(
-                    List.of(Contender.LIMIT_COPY, Contender.PEER_EVENTROUTER, Contender.TAILRACE_ROUTER),
-                    100_000,
-                    3,
-                    "512m",
-                    List.of(),
-                    Map.of(),
-                    Optional.empty()),
-            300_000);
 
     @Test
     void everyContenderHasMediansOfItsOwnRuns() {
@@ -58,7 +44,7 @@ class RouteReportTest {
         assertThat(json.at("/ratios/limit-copy").has("toPeer")).isFalse();
         assertThat(json.get("goals")).isEmpty();
         assertThat(json.get("benchmark").asText()).isEqualTo("route");
-        assertThat(RouteTable.of(RouteReport.of(PLAN, "18", List.of()))).contains("tailrace-router", "-");
+        assertThat(report(List.of()).text()).contains("tailrace-router", "-");
     }
 
     private static JsonNode goal(double seconds) {
@@ -75,22 +61,15 @@ class RouteReportTest {
                 .put("met", met);
     }
 
-    private static JsonNode json(List<RouteTrial> trials) {
-        return new ObjectMapper().valueToTree(RouteReport.of(PLAN, "18", trials));
+    private static JsonNode json(List<Consumer<RouteBenchmark>> trials) {
+        return Reports.json(report(trials));
     }
 
-    private static RouteTrial drain(Contender contender, int run, double seconds, double cpu) {
-        return new RouteTrial(
-                contender,
-                run,
-                new Measured(
-                        300_000,
-                        seconds,
-                        2.0,
-                        cpu,
-                        77.0,
-                        5.0,
-                        Map.of("main", 1.0),
-                        Map.of("broker", 7.0, "postgresql", 5.0)));
+    private static Consumer<RouteBenchmark> drain(Contender contender, int run, double seconds, double cpu) {
+        return benchmark -> benchmark.results.addDrain(contender, run, Reports.drain(seconds, cpu));
+    }
+
+    private static Report report(List<Consumer<RouteBenchmark>> trials) {
+        return Reports.of(new RouteBenchmark(), trials);
     }
 }

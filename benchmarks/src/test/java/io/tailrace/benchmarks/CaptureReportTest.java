@@ -1,34 +1,16 @@
-package io.tailrace.benchmarks.capture;
+package io.tailrace.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.harness.Latency;
-import io.tailrace.benchmarks.harness.Lineup;
 import io.tailrace.benchmarks.harness.Shape;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class CaptureReportTest {
-
-    private static final CapturePlan PLAN = new CapturePlan(
-            new Lineup(
-                    List.of(Contender.PEER_EVENTROUTER, Contender.TAILRACE_TABLE),
-                    100_000,
-                    3,
-                    "512m",
-                    List.of(),
-                    Map.of(),
-                    Optional.empty()),
-            300_000,
-            List.of(Shape.ONE),
-            20,
-            1000);
 
     @Test
     void everyContenderHasMediansOfItsOwnRuns() {
@@ -81,7 +63,7 @@ class CaptureReportTest {
     @Test
     void theTableShowsADashForWhatIsAbsent() {
         String table =
-                ReportTable.of(CaptureReport.of(PLAN, "18", List.of(drain(Contender.TAILRACE_TABLE, 1, 15.0, 50.0))));
+                report(List.of(drain(Contender.TAILRACE_TABLE, 1, 15.0, 50.0))).text();
 
         assertThat(table.lines().filter(line -> line.startsWith("tailrace-table")))
                 .singleElement()
@@ -89,29 +71,20 @@ class CaptureReportTest {
                 .contains("20,000", "50.0", "-");
     }
 
-    private static JsonNode json(List<Trial> trials) {
-        return new ObjectMapper().valueToTree(CaptureReport.of(PLAN, "18", trials));
+    private static JsonNode json(List<Consumer<CaptureBenchmark>> trials) {
+        return Reports.json(report(trials));
     }
 
-    private static Trial drain(Contender contender, int run, double seconds, double cpu) {
-        return new Trial(
-                contender,
-                Shape.ONE,
-                run,
-                Optional.of(new Measured(
-                        300_000,
-                        seconds,
-                        2.0,
-                        cpu,
-                        77.0,
-                        5.0,
-                        Map.of("main", 1.0),
-                        Map.of("broker", 7.0, "postgresql", 5.0))),
-                Optional.empty());
+    private static Consumer<CaptureBenchmark> drain(Contender contender, int run, double seconds, double cpu) {
+        return benchmark -> benchmark.results(Shape.ONE).addDrain(contender, run, Reports.drain(seconds, cpu));
     }
 
-    private static Trial latency(Contender contender, double p50, double p99) {
-        return new Trial(
-                contender, Shape.ONE, 1, Optional.empty(), Optional.of(new Latency(p50, p99, 99.9, 20_000, 1000.0)));
+    private static Consumer<CaptureBenchmark> latency(Contender contender, double p50, double p99) {
+        return benchmark -> benchmark.add(Shape.ONE, contender, 1, new Latency(p50, p99, 99.9, 20_000, 1000.0));
+    }
+
+    private static Report report(List<Consumer<CaptureBenchmark>> trials) {
+        return Reports.of(
+                new CaptureBenchmark(), trials, "--shape=ONE", "--contenders=peer-eventrouter,tailrace-table");
     }
 }

@@ -1,22 +1,18 @@
-package io.tailrace.benchmarks.latency;
+package io.tailrace.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.benchmarks.LatencyBenchmark.Subject;
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.harness.Latency;
-import io.tailrace.benchmarks.harness.Lineup;
-import io.tailrace.benchmarks.latency.LatencyPlan.Subject;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 class LatencyReportTest {
-
-    private static final LatencyPlan PLAN = new LatencyPlan(
-            new Lineup(Contender.LATENCY, 100_000, 3, "512m", List.of(), Map.of(), Optional.empty()), 20, 1000, 200);
 
     private static final Subject PEER = new Subject(Contender.PEER_EVENTROUTER, false);
     private static final Subject WHOLE = new Subject(Contender.TAILRACE_WHOLE, false);
@@ -58,14 +54,16 @@ class LatencyReportTest {
         assertThat(json.has("timer")).isFalse();
         assertThat(json.at("/contenders/tailrace-whole")).isEmpty();
         assertThat(json.get("goals")).isEmpty();
-        assertThat(LatencyTable.of(LatencyReport.of(PLAN, "18", List.of()))).contains("tailrace-whole", "-");
+        assertThat(report(List.of()).text()).contains("tailrace-whole", "-");
     }
 
     @Test
     void eachRunBeginsWithAnotherSubject() {
-        assertThat(PLAN.inOrderOf(0)).containsExactly(PEER, WHOLE, TIMERS);
-        assertThat(PLAN.inOrderOf(1)).containsExactly(WHOLE, TIMERS, PEER);
-        assertThat(PLAN.inOrderOf(2)).containsExactly(TIMERS, PEER, WHOLE);
+        LatencyBenchmark benchmark = CommandLine.populateCommand(new LatencyBenchmark());
+        benchmark.prepare();
+        assertThat(Benchmark.inOrderOf(1, benchmark.subjects())).containsExactly(PEER, WHOLE, TIMERS);
+        assertThat(Benchmark.inOrderOf(2, benchmark.subjects())).containsExactly(WHOLE, TIMERS, PEER);
+        assertThat(Benchmark.inOrderOf(3, benchmark.subjects())).containsExactly(TIMERS, PEER, WHOLE);
     }
 
     private static JsonNode figures(double p50, double p99, double max) {
@@ -76,11 +74,15 @@ class LatencyReportTest {
                 .put("maxMs", max);
     }
 
-    private static JsonNode json(List<TimedTrial> trials) {
-        return new ObjectMapper().valueToTree(LatencyReport.of(PLAN, "18", trials));
+    private static JsonNode json(List<Consumer<LatencyBenchmark>> trials) {
+        return Reports.json(report(trials));
     }
 
-    private static TimedTrial trial(Subject subject, int run, double p50, double p99, double max) {
-        return new TimedTrial(subject, run, new Latency(p50, p99, max, 20_000, 1000.0));
+    private static Consumer<LatencyBenchmark> trial(Subject subject, int run, double p50, double p99, double max) {
+        return benchmark -> benchmark.add(subject, run, new Latency(p50, p99, max, 20_000, 1000.0));
+    }
+
+    private static Report report(List<Consumer<LatencyBenchmark>> trials) {
+        return Reports.of(new LatencyBenchmark(), trials);
     }
 }

@@ -1,0 +1,130 @@
+package io.tailrace.benchmarks;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.management.OperatingSystemMXBean;
+import io.tailrace.benchmarks.contender.Contender;
+import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.harness.RunOptions;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.ResourceBundle;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The steps of every benchmark: check the options, start the servers, measure, and print a report. Single use. */
+@Command(sortOptions = false, showDefaultValues = true, mixinStandardHelpOptions = true)
+abstract class Benchmark implements Callable<Integer> {
+
+    @Mixin
+    RunOptions options = new RunOptions();
+
+    /** Checks the options and fills in this benchmark's defaults. */
+    abstract void prepare();
+
+    /**
+     * Measures one contender at a time.
+     *
+     * @throws IllegalStateException if a contender fails or breaks its delivery guarantee
+     */
+    abstract void measure(Arena arena) throws Exception;
+
+    /** Writes this benchmark's settings, up to the ones that all benchmarks end with. */
+    abstract void putSettings(ObjectNode settings);
+
+    abstract void putResults(Report report);
+
+    @Override
+    public Integer call() throws Exception {
+        prepare();
+        String postgres = "";
+        try (Arena arena = new Arena(options)) {
+            for (Contender contender : options.contenders()) {
+                postgres = arena.ground(contender).version();
+            }
+            measure(arena);
+        } catch (IllegalStateException failed) {
+            System.err.println("The run failed: " + failed.getMessage());
+            return 1;
+        }
+        Report report = report(postgres);
+        System.out.println(options.isJson() ? report.json.toPrettyString() : report.text());
+        return 0;
+    }
+
+    /** Something that is measured once in each run. Runs count from 1. */
+    interface Measurement<T> {
+        void take(T subject, int run) throws Exception;
+    }
+
+    <T> void inEachRun(List<T> subjects, Measurement<T> measurement) throws Exception {
+        for (int run = 1; run <= options.runs(); run++) {
+            for (T subject : inOrderOf(run, subjects)) {
+                measurement.take(subject, run);
+            }
+        }
+    }
+
+    /** Each run starts with another subject, so that none is always first. */
+    static <T> List<T> inOrderOf(int run, List<T> subjects) {
+        List<T> rotated = new ArrayList<>(subjects);
+        Collections.rotate(rotated, 1 - run);
+        return rotated;
+    }
+
+    void progress(String subject, int run, String figures) {
+        System.err.printf("%s, run %d of %d: %s%n", subject, run, options.runs(), figures);
+    }
+
+    /** The end of a table's title. */
+    String runsAndHeap() {
+        return " to get warm, median of %d, heap %s".formatted(options.runs(), options.heap());
+    }
+
+    void putWarmUpAndRuns(ObjectNode settings) {
+        settings.put("warmUpRows", options.warmRows()).put("runs", options.runs());
+    }
+
+    Report report(String postgres) {
+        Report report = new Report();
+        ObjectNode settings = report.json.put("benchmark", options.benchmark()).putObject("settings");
+        putSettings(settings);
+        settings.put("heapOfContender", options.heap())
+                .putPOJO("javaOfContender", options.java())
+                .putPOJO("unusual", options.unusual());
+        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        int cores = system.getAvailableProcessors();
+        long memoryMiB = system.getTotalMemorySize() >> 20;
+        report.json
+                .putObject("machine")
+                .put("cores", cores)
+                .put("memoryMiB", memoryMiB)
+                .put("system", system.getName())
+                .put("architecture", system.getArch());
+        Map<String, String> versions = versions(postgres);
+        report.json.putPOJO("versions", versions);
+        putResults(report);
+        options.unusual().forEach((contender, tried) -> report.line(contender + " with unusual settings: " + tried));
+        if (!options.java().isEmpty()) {
+            report.line("JVMs with unusual options: " + options.java());
+        }
+        report.line("%d cores, %d MiB, %s %s, shared by contender, broker and database; %s"
+                .formatted(cores, memoryMiB, system.getName(), system.getArch(), versions));
+        return report;
+    }
+
+    private static Map<String, String> versions(String postgres) {
+        ResourceBundle built = ResourceBundle.getBundle("io.tailrace.benchmarks.versions");
+        Map<String, String> versions = new LinkedHashMap<>();
+        for (String name : List.of("tailrace", "debezium", "kafka", "pgjdbc")) {
+            versions.put(name, built.getString(name));
+        }
+        versions.put("postgresql", postgres);
+        versions.put("java", System.getProperty("java.runtime.version", "unknown"));
+        return versions;
+    }
+}

@@ -1,0 +1,213 @@
+package io.tailrace.benchmarks;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.benchmarks.contender.Contender;
+import io.tailrace.benchmarks.contender.Measured;
+import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.harness.CommandTrial;
+import io.tailrace.benchmarks.harness.CommandTrial.Outcome;
+import io.tailrace.benchmarks.harness.Latency;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code run commands}. Every contender runs every trial, all on one database. */
+@Command(
+        name = "commands",
+        description =
+                "From the insert of a command to the effect of its handler, all the way, beside peers that poll the same database.")
+final class CommandsBenchmark extends Benchmark {
+
+    private static final int WARM_UP = 60_000;
+    private static final Contender OWN = Contender.TAILRACE_COMMANDS;
+    private static final List<Contender> PEERS = List.of(Contender.PEER_DB_SCHEDULER, Contender.PEER_SKIP_LOCKED);
+
+    /** The methods of {@link CommandTrial} describe them. */
+    enum Trial {
+        DRAIN,
+        HOT_KEY,
+        BEHIND,
+        LATENCY;
+
+        /** The peers keep no order, so nothing waits behind a failed command. */
+        boolean appliesTo(Contender contender) {
+            return this != BEHIND || contender.isTailrace();
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    @Option(names = "--commands", defaultValue = "30000", description = "Commands of the burst over many keys.")
+    private int commands;
+
+    @Option(names = "--keys", defaultValue = "1000", description = "Keys of that burst.")
+    private int keys;
+
+    @Option(
+            names = "--hot",
+            defaultValue = "10000",
+            description = "Commands of one key, in the burst and behind a head that waits.")
+    private int hot;
+
+    @Option(names = "--arriving", defaultValue = "300", description = "Commands a second that arrive behind these.")
+    private int arriving;
+
+    @Option(names = "--rate", defaultValue = "500", description = "Commands a second while the latency is measured.")
+    private int rate;
+
+    @Option(
+            names = "--lead-in",
+            defaultValue = "60",
+            description =
+                    "Seconds at that rate before it is measured, so that the JVMs are compiled as those of a server are.")
+    private int leadIn;
+
+    @Option(names = "--seconds", defaultValue = "20", description = "Time for which it is measured.")
+    private int seconds;
+
+    @Option(names = "--trials", split = ",", description = "Only these of ${COMPLETION-CANDIDATES}.")
+    private @Nullable List<Trial> trials;
+
+    private final Results results = new Results();
+
+    @Override
+    void prepare() {
+        options.resolve(Contender.COMMANDS, WARM_UP);
+        options.requireRange("--commands", commands, 100, 900_000);
+        options.require(keys >= 1 && keys <= commands, "--keys must be 1 to --commands");
+        options.requireRange("--hot", hot, 100, 900_000);
+        options.requireRange("--arriving", arriving, 1, 10_000);
+        options.requireRange("--rate", rate, 1, 10_000);
+        options.requireRange("--lead-in", leadIn, 0, 600);
+        options.requireRange("--seconds", seconds, 1, 600);
+        options.requireAmong(Contender.COMMANDS);
+    }
+
+    @Override
+    void measure(Arena arena) throws Exception {
+        for (int run = 1; run <= options.runs(); run++) {
+            for (Trial trial : trials == null ? List.of(Trial.values()) : trials) {
+                for (Contender contender : inOrderOf(run, options.contenders())) {
+                    if (trial.appliesTo(contender)) {
+                        measure(arena, contender, trial, run);
+                    }
+                }
+            }
+        }
+    }
+
+    private void measure(Arena arena, Contender contender, Trial trial, int run) throws Exception {
+        String recording = "%s-%s-%d".formatted(contender.text(), trial, run);
+        CommandTrial runner = new CommandTrial(arena, options.warmRows(), contender, recording);
+        Outcome outcome = switch (trial) {
+            case DRAIN -> runner.drain(commands, keys);
+            case HOT_KEY -> runner.hotKey(hot);
+            case BEHIND -> runner.behind(hot, arriving);
+            case LATENCY -> runner.latency(rate, leadIn, seconds);
+        };
+        // The peers promise neither, so their counts are only reported.
+        if (contender.isTailrace() && (outcome.doubled() > 0 || outcome.outOfOrder() > 0)) {
+            throw new IllegalStateException("%s ran %d commands twice and %d out of order"
+                    .formatted(contender.text(), outcome.doubled(), outcome.outOfOrder()));
+        }
+        progress(trial + ", " + contender.text(), run, outcome.line());
+        add(contender, trial, run, outcome);
+    }
+
+    void add(Contender contender, Trial trial, int run, Outcome outcome) {
+        String name = contender.text();
+        Measured measured = outcome.measured();
+        ObjectNode entry = results.newRun(contender)
+                .put("trial", trial.toString())
+                .put("run", run)
+                .put("perSecond", Figure.rounded(outcome.perSecond(), 0));
+        switch (trial) {
+            case DRAIN -> {
+                results.add(name, Figure.COMMANDS_PER_SECOND, outcome.perSecond());
+                results.add(name, Figure.OUT_OF_ORDER, outcome.outOfOrder());
+                results.add(name, Figure.CPU_PER_COMMAND, measured.cpuMicrosPerRow());
+                results.add(name, Figure.ALL_CPU_PER_COMMAND, measured.allCpuMicrosPerRow());
+            }
+            case HOT_KEY -> results.add(name, Figure.HOT_KEY_PER_SECOND, outcome.perSecond());
+            case BEHIND -> results.add(name, Figure.BEHIND_PER_SECOND, outcome.perSecond());
+            case LATENCY -> {
+                Latency latency = outcome.latency().orElseThrow();
+                results.addLatency(name, entry, latency);
+                results.addMillis(name, entry, Figure.MAX, latency.maxMillis());
+            }
+        }
+        entry.put("outOfOrder", outcome.outOfOrder()).put("doubled", outcome.doubled());
+        Results.putCost(entry, Figure.CPU_PER_COMMAND, measured);
+    }
+
+    @Override
+    void putSettings(ObjectNode settings) {
+        settings.putObject("sizes")
+                .put("commands", commands)
+                .put("keys", keys)
+                .put("hotCommands", hot)
+                .put("arrivingPerSecond", arriving)
+                .put("rowsPerSecond", rate)
+                .put("leadInSeconds", leadIn)
+                .put("seconds", seconds);
+        putWarmUpAndRuns(settings);
+    }
+
+    @Override
+    void putResults(Report report) {
+        Map<String, Map<Figure, Double>> medians = results.medians(options.contenders());
+        String title = "%,d commands over %,d keys, %,d of one key, then behind a head that waits while %,d/s arrive,"
+                + " latency at %,d/s for %d s; after %,d%s";
+        report.line(title.formatted(commands, keys, hot, arriving, rate, seconds, options.warmRows(), runsAndHeap()));
+        report.table(
+                "%-26s %9s %9s %9s %11s %9s %9s %9s %9s %9s",
+                medians,
+                Figure.COMMANDS_PER_SECOND,
+                Figure.HOT_KEY_PER_SECOND,
+                Figure.BEHIND_PER_SECOND,
+                Figure.OUT_OF_ORDER,
+                Figure.CPU_PER_COMMAND,
+                Figure.ALL_CPU_PER_COMMAND,
+                Figure.P50,
+                Figure.P99,
+                Figure.MAX);
+        Map<String, Map<Figure, Double>> ratios = ratios();
+        report.json.putPOJO("contenders", medians).putPOJO("ratios", ratios);
+        ratios.forEach((peer, ratio) -> report.line("× %s: drain %s, hot key %s"
+                .formatted(
+                        peer,
+                        Figure.text(ratio.get(Figure.COMMANDS_PER_SECOND), 2),
+                        Figure.text(ratio.get(Figure.HOT_KEY_PER_SECOND), 2))));
+        Map<Figure, Double> own = results.medians(OWN.text());
+        report.atLeast("perSecond", 2_000, own.get(Figure.COMMANDS_PER_SECOND));
+        report.atLeast("hotKeyPerSecond", 500, own.get(Figure.HOT_KEY_PER_SECOND));
+        report.atLeast("behindPerSecond", 500, own.get(Figure.BEHIND_PER_SECOND));
+        report.atMost("p50Ms", 60, own.get(Figure.P50));
+        ratios.forEach(
+                (peer, ratio) -> report.atLeast("perSecond.of." + peer, 1, ratio.get(Figure.COMMANDS_PER_SECOND)));
+        report.putGoalsAndRuns(results);
+    }
+
+    /** Tailrace's rates divided by each peer's. */
+    private Map<String, Map<Figure, Double>> ratios() {
+        Map<String, Map<Figure, Double>> byPeer = new LinkedHashMap<>();
+        for (Contender peer : PEERS) {
+            if (options.contenders().containsAll(List.of(OWN, peer))) {
+                Map<Figure, Double> ratios = new EnumMap<>(Figure.class);
+                for (Figure figure : List.of(Figure.COMMANDS_PER_SECOND, Figure.HOT_KEY_PER_SECOND)) {
+                    results.ratio(figure, OWN, peer).ifPresent(ratio -> ratios.put(figure, ratio));
+                }
+                byPeer.put(peer.text(), ratios);
+            }
+        }
+        return byPeer;
+    }
+}

@@ -1,0 +1,113 @@
+package io.tailrace.benchmarks;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.benchmarks.contender.Contender;
+import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.LatencyTrial;
+import io.tailrace.benchmarks.harness.Shape;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code run latency}. Each contender follows a writer that commits at a steady rate. */
+@Command(
+        name = "latency",
+        description =
+                "From commit to the reader of the destination, all the way, beside a peer of one hop; and how late"
+                        + " commands are that fall due.")
+final class LatencyBenchmark extends Benchmark {
+
+    private static final int WARM_UP = 100_000;
+    private static final Subject TIMERS = new Subject(Contender.TAILRACE_WHOLE, true);
+
+    @Option(names = "--seconds", defaultValue = "20", description = "Time for which is measured.")
+    private int seconds;
+
+    @Option(names = "--rate", defaultValue = "1000", description = "Events that are committed in a second.")
+    private int rate;
+
+    @Option(
+            names = "--timers",
+            defaultValue = "200",
+            description = "Commands that fall due in a second beside the events; 0 leaves them out.")
+    private int timers;
+
+    private final Results results = new Results();
+
+    /** Either a contender's events, timed from their commit, or its commands, timed from when they are due. */
+    record Subject(Contender contender, boolean timers) {
+        String name() {
+            return contender.text() + (timers ? " (timers)" : "");
+        }
+    }
+
+    @Override
+    void prepare() {
+        options.resolve(Contender.LATENCY, WARM_UP);
+        options.requireRange("--seconds", seconds, 1, 600);
+        options.requireRange("--rate", rate, 1, 50_000);
+        options.requireRange("--timers", timers, 0, 10_000);
+        options.require(options.warmRows() % 100 == 0, "--warm-up must be whole hundreds");
+        options.require(
+                options.contenders().stream().noneMatch(each -> each.readsRaw() || each == Contender.LIMIT_READ),
+                "--contenders must be such as read the log");
+    }
+
+    List<Subject> subjects() {
+        List<Subject> subjects = new ArrayList<>();
+        options.contenders().forEach(contender -> subjects.add(new Subject(contender, false)));
+        if (timers > 0 && options.contenders().contains(TIMERS.contender())) {
+            subjects.add(TIMERS);
+        }
+        return subjects;
+    }
+
+    @Override
+    void measure(Arena arena) throws Exception {
+        System.err.printf("writing %d rows to get warm with%n", options.warmRows());
+        arena.fill(0, Shape.ONE);
+        LatencyTrial trial = new LatencyTrial(arena, Shape.ONE, rate, seconds);
+        inEachRun(subjects(), (subject, run) -> {
+            String recording = subject.contender().text() + (subject.timers() ? "-timers-" : "-") + run;
+            Latency latency = trial.measure(subject.contender(), Optional.of(recording), subject.timers() ? timers : 0);
+            progress(subject.name(), run, latency.line());
+            add(subject, run, latency);
+        });
+    }
+
+    void add(Subject subject, int run, Latency latency) {
+        ObjectNode entry = results.newRun(subject.contender()).put("run", run).put("timer", subject.timers());
+        results.addLatency(subject.name(), entry, latency);
+        results.addMillis(subject.name(), entry, Figure.MAX, latency.maxMillis());
+        entry.put("rows", latency.rows()).put("rowsPerSecond", Figure.rounded(latency.rowsPerSecond(), 0));
+    }
+
+    @Override
+    void putSettings(ObjectNode settings) {
+        settings.put("seconds", seconds).put("rowsPerSecond", rate).put("timersPerSecond", timers);
+        putWarmUpAndRuns(settings);
+    }
+
+    @Override
+    void putResults(Report report) {
+        report.json.putPOJO("contenders", results.medians(options.contenders()));
+        Map<String, Map<Figure, Double>> rows = results.medians(options.contenders());
+        Map<Figure, Double> timer = results.medians(TIMERS.name());
+        if (!timer.isEmpty()) {
+            report.json.putPOJO("timer", timer);
+            rows.put("timer, %,d/s beside".formatted(timers), timer);
+        }
+        report.line("from commit to reader at %,d rows/s, for %d s after %,d rows%s"
+                .formatted(rate, seconds, options.warmRows(), runsAndHeap()));
+        report.table("%-26s %9s %9s %9s", rows, Figure.P50, Figure.P99, Figure.MAX);
+        Map<Figure, Double> whole = results.medians(Contender.TAILRACE_WHOLE.text());
+        report.atMost("tailrace-whole.p50Ms", 50, whole.get(Figure.P50));
+        report.atMost("tailrace-whole.p99Ms", 250, whole.get(Figure.P99));
+        report.atMost("timer.p99Ms", 100, timer.get(Figure.P99));
+        report.putGoalsAndRuns(results);
+    }
+}

@@ -1,0 +1,147 @@
+package io.tailrace.benchmarks.contender;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.Directories;
+import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.engine.CdcEngine;
+import io.tailrace.engine.EngineMetrics;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.router.OutboxRouter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Parts of Tailrace in one JVM, as {@code tailrace run} has them, with the default configuration and the command line's settings. */
+final class TailracePipeline implements Pipeline {
+
+    private final Path stores = Directories.temporary("tailrace-benchmark-stores-");
+    private final List<Part> parts = new ArrayList<>();
+    private final ConfigTree file;
+    /** Counts the rows that the last part has finished. */
+    private LongSupplier delivered = () -> 0;
+
+    private volatile boolean halted;
+
+    TailracePipeline(Servers servers, Site site, String outboxMode, Map<String, String> settings) {
+        file = new ConfigTree(servers.postgresPort(), site.database(), servers.bootstrapServers())
+                .set("outbox.mode", outboxMode)
+                .set("router.instance-id", "bench");
+        settings.forEach(file::set);
+        file.set("router.state-directory", stores.toString());
+    }
+
+    TailracePipeline withoutAudit() {
+        file.set("router.routes.audit", "false");
+        return this;
+    }
+
+    /** The engine counts a row when its batch is committed. */
+    TailracePipeline engine() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        parts.add(new CdcEngine(config(), registry, Clock.systemUTC(), () -> halted = true));
+        delivered = () -> count(registry.find(EngineMetrics.PREFIX + "rows").counter());
+        return this;
+    }
+
+    /** The router counts a row up to one commit interval before it is committed. */
+    TailracePipeline router() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        parts.add(new OutboxRouter(config(), registry, Clock.systemUTC()));
+        // Looked up once, because a search every 2 ms would distort the measurement.
+        Collection<Counter> routed = registry.get("tailrace.router.routed").counters();
+        delivered = () -> routed.stream().mapToLong(TailracePipeline::count).sum();
+        return this;
+    }
+
+    TailracePipeline executor() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        parts.add(new CommandExecutor(config(), Handlers.of(new Reminder()), registry, Clock.systemUTC()));
+        delivered = () -> count(registry.find("tailrace.executor.processed")
+                .tag("outcome", "completed")
+                .counter());
+        return this;
+    }
+
+    @Override
+    public void start() {
+        parts.forEach(Part::start);
+    }
+
+    /** An outage that a part waits out is no failure. It counts as time, as it would for a user. */
+    @Override
+    public long delivered() {
+        for (Part part : parts) {
+            if (halted || part.health().state() == Health.State.FAILED) {
+                throw new IllegalStateException("the " + part.name() + " is " + part.health());
+            }
+        }
+        return delivered.getAsLong();
+    }
+
+    @Override
+    public void close() {
+        Collections.reverse(parts);
+        parts.forEach(Part::close);
+        Directories.delete(stores);
+    }
+
+    private static long count(@Nullable Counter counter) {
+        return counter == null ? 0 : (long) counter.count();
+    }
+
+    private TailraceConfig config() {
+        return ConfigReader.read(file.root(), Map.of(), new NoSurroundings()).match(config -> config, problems -> {
+            throw new IllegalStateException("the benchmark's configuration is refused: " + problems);
+        });
+    }
+
+    private static final class NoSurroundings implements Surroundings {
+
+        @Override
+        public Optional<String> variable(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public String file(String path) throws IOException {
+            throw new IOException("there are no files here");
+        }
+    }
+
+    private static final class Reminder implements CommandHandler {
+
+        private final CommandWork work = new CommandWork();
+
+        @Override
+        public Set<String> names() {
+            return Set.of(CommandWork.NAME);
+        }
+
+        @Override
+        public Result handle(CommandContext command) throws SQLException {
+            byte[] payload = command.payload().orElseThrow().array();
+            work.run(command.connection(), payload, command.orderingKey().orElse(""));
+            return Result.success();
+        }
+    }
+}
