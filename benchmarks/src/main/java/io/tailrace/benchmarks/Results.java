@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.Measured;
 import io.tailrace.benchmarks.harness.Latency;
-import io.tailrace.benchmarks.harness.Statistics;
+import io.tailrace.embedded.harness.Statistics;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -30,6 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * What every proof runs on: PostgreSQL, a broker in its own JVM, child JVMs and progress output. Closing it stops them all. Data and logs
@@ -110,6 +111,14 @@ public final class Testbed implements AutoCloseable {
 
     public TopicScan scan(List<String> topics) {
         return new TopicScan(broker.bootstrapServers(), topics);
+    }
+
+    public void readToEnd(TopicScan scan, Consumer<ConsumerRecord<byte[], byte[]>> action) {
+        try {
+            scan.readToEnd(timeout, action);
+        } catch (IllegalStateException timedOut) {
+            throw new ProofStuck(timedOut);
+        }
     }
 
     public List<MemberDescription> members(String group) {

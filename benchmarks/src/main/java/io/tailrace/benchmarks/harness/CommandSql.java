@@ -105,13 +105,6 @@ final class CommandSql {
     /** Writes commands {@code from} to {@code to} - 1, so many to a transaction, within the server. */
     static String fill(Contender contender, int from, int to, int perTransaction, Kind kind) {
         String numbers = "generate_series(number, least(number + %d, %d)) n".formatted(perTransaction - 1, to - 1);
-        return """
-                DO $fill$
-                BEGIN
-                    FOR number IN %d .. %d BY %d LOOP
-                        %s;
-                        COMMIT;
-                    END LOOP;
-                END $fill$""".formatted(from, to - 1, perTransaction, write(contender, numbers, kind));
+        return RowSql.inTransactions(from, to, perTransaction, write(contender, numbers, kind));
     }
 }

@@ -65,9 +65,7 @@ public final class Ground implements AutoCloseable {
 
     /** Writes what drains will carry. */
     public void fill(int warmRows, int rows, Shape shape) throws SQLException {
-
         warm.fill(warmRows, shape);
-
         bench.fill(rows, shape);
         bench.sql().execute("CHECKPOINT");
     }

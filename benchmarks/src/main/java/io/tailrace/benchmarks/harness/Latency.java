@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.embedded.harness.Statistics;
 import java.util.function.IntToLongFunction;
 
 /**

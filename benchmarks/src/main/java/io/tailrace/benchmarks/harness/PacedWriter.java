@@ -38,7 +38,6 @@ final class PacedWriter {
         this.write = write;
         this.rowsPerTransaction = shape.rowsPerTransaction();
         this.nanosPerTransaction = 1e9 * rowsPerTransaction / rowsPerSecond;
-
         this.commitMicros = new AtomicLongArray(mostRows);
     }
 

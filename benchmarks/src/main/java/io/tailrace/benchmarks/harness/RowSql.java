@@ -98,13 +98,18 @@ final class RowSql {
     /** Inserts rows 0 to {@code rows} - 1, so many to a transaction, within the server. */
     static String fill(Outbox outbox, int rows, int rowsPerTransaction) {
         String write = write(outbox, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
+        return inTransactions(0, rows, rowsPerTransaction, write.replaceFirst("^SELECT", "PERFORM"));
+    }
+
+    /** A block that runs and commits a statement for each {@code number} from {@code from} to below {@code to}, in steps. */
+    static String inTransactions(int from, int to, int step, String statement) {
         return """
                 DO $fill$
                 BEGIN
-                    FOR number IN 0 .. %d BY %d LOOP
+                    FOR number IN %d .. %d BY %d LOOP
                         %s;
                         COMMIT;
                     END LOOP;
-                END $fill$""".formatted(rows - 1, rowsPerTransaction, write.replaceFirst("^SELECT", "PERFORM"));
+                END $fill$""".formatted(from, to - 1, step, statement);
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.proof.commands;
 
 import io.tailrace.contract.record.Place;
+import io.tailrace.embedded.harness.Statistics;
 import io.tailrace.proof.Verdict;
 import io.tailrace.proof.child.ExecutorSite;
 import io.tailrace.proof.child.Job;
@@ -165,13 +166,8 @@ final class Judge {
                 .filter(effect -> ids.contains(effect.id()))
                 .mapToLong(effect -> effect.atMicros()
                         - Objects.requireNonNull(commands.get(effect.id())).runAtMicros())
-                .sorted()
                 .toArray();
-        if (late.length == 0) {
-            return 0;
-        }
-        long p99 = late[Math.min(late.length - 1, (int) Math.ceil(late.length * 0.99) - 1)];
-        return Math.round(p99 / 100.0) / 10.0;
+        return late.length == 0 ? 0 : Math.round(Statistics.quantile(late, 0.99) / 100) / 10.0;
     }
 
     /** Ids of the commands that nothing of their own has made wait: they are told no failure, and were never replayed. */

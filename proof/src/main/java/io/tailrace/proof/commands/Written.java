@@ -31,7 +31,7 @@ record Written(Map<String, Place> places, Map<String, Integer> deaths, Set<Strin
         Set<String> letters = new HashSet<>();
         String deadLetters = topics.deadLetters(Topics.COMMANDS);
         try (TopicScan scan = bed.scan(List.of(topics.commands(), deadLetters))) {
-            scan.readToEnd(bed.timeout, record -> {
+            bed.readToEnd(scan, record -> {
                 Headers headers = KafkaHeaders.from(record.headers());
                 if (!record.topic().equals(deadLetters)) {
                     headers.text(HeaderName.CE_ID)

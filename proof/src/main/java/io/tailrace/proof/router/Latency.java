@@ -1,5 +1,6 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.embedded.harness.Statistics;
 import io.tailrace.proof.Verdict;
 import java.util.Collection;
 import java.util.Map;
@@ -27,11 +28,8 @@ record Latency(double beforeMs, double duringMs, boolean wasBlocked) {
 
     /** @param nanos at least one */
     static double p99Ms(Collection<Long> nanos) {
-        long[] sorted = nanos.stream().mapToLong(Long::longValue).sorted().toArray();
-        if (sorted.length == 0) {
-            throw new IllegalArgumentException("nothing was measured");
-        }
-        long p99 = sorted[Math.min(sorted.length - 1, (int) Math.ceil(sorted.length * 0.99) - 1)];
+        double p99 =
+                Statistics.quantile(nanos.stream().mapToLong(Long::longValue).toArray(), 0.99);
         return Math.round(p99 / 1e5) / 10.0;
     }
 

@@ -62,7 +62,7 @@ final class Sightings {
         void finish() {
             thread.close();
             thread.requireHealthy();
-            scan.readToEnd(bed.timeout, Sightings.this::add);
+            bed.readToEnd(scan, Sightings.this::add);
         }
 
         @Override

@@ -1,4 +1,4 @@
-package io.tailrace.benchmarks.harness;
+package io.tailrace.embedded.harness;
 
 import java.util.Arrays;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class Statistics {
      *
      * @param part above 0, at most 1
      */
-    static double quantile(long[] values, double part) {
+    public static double quantile(long[] values, double part) {
         if (values.length == 0) {
             throw new IllegalArgumentException("nothing was measured");
         }

@@ -1,4 +1,4 @@
-package io.tailrace.benchmarks.harness;
+package io.tailrace.embedded.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
