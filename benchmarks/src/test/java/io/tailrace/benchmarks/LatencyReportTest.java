@@ -10,7 +10,6 @@ import io.tailrace.benchmarks.harness.Latency;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 class LatencyReportTest {
 
@@ -59,8 +58,8 @@ class LatencyReportTest {
 
     @Test
     void eachRunBeginsWithAnotherSubject() {
-        LatencyBenchmark benchmark = CommandLine.populateCommand(new LatencyBenchmark());
-        benchmark.prepare();
+        LatencyBenchmark benchmark = new LatencyBenchmark();
+        Reports.prepare(benchmark);
         assertThat(Benchmark.inOrderOf(1, benchmark.subjects())).containsExactly(PEER, WHOLE, TIMERS);
         assertThat(Benchmark.inOrderOf(2, benchmark.subjects())).containsExactly(WHOLE, TIMERS, PEER);
         assertThat(Benchmark.inOrderOf(3, benchmark.subjects())).containsExactly(TIMERS, PEER, WHOLE);

@@ -16,7 +16,7 @@ final class Reports {
     private Reports() {}
 
     static <B extends Benchmark> Report of(B benchmark, List<Consumer<B>> measurements, String... arguments) {
-        CommandLine.populateCommand(benchmark, arguments).prepare();
+        prepare(benchmark, arguments);
         measurements.forEach(each -> each.accept(benchmark));
         return benchmark.report("18");
     }
@@ -33,5 +33,10 @@ final class Reports {
     static Measured drain(double seconds, double cpu) {
         return new Measured(
                 300_000, seconds, 2.0, cpu, 77.0, 5.0, Map.of("main", 1.0), Map.of("broker", 7.0, "postgresql", 5.0));
+    }
+
+    static void prepare(Benchmark benchmark, String... arguments) {
+        new CommandLine(benchmark).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
+        benchmark.prepare();
     }
 }
