@@ -17,13 +17,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes rows in few statements: one row as plain parameters, several as one array for each column. Used by one thread. */
+/**
+ * Writes a list of events or commands with as few SQL statements as possible. One row is bound as plain parameters,
+ * several rows as one array per column. Not thread-safe.
+ */
 final class Batch {
 
-    /** A statement over the rows, in its forms for one row and for several. It returns one result for each row, in order. */
+    /** A statement in its single-row and multi-row forms. Both return one result per row, in input order. */
     record Sql(String one, String many) {
 
-        /** {@code number} is an event's version or a command's most attempts. {@code n} numbers the rows. */
+        /**
+         * Column aliases. {@code number} is an event's version or a command's attempt limit; {@code n} is the row
+         * number.
+         */
         private static final String NAMES = """
                 AS r (id, name, number, key, payload, content_type, headers, instant, delay, dedup_key, on_duplicate, payload_binary, n),
                 (VALUES (?::text, ?::text, ?::text, ?::text, ?::text, ?::text))
@@ -59,12 +65,11 @@ final class Batch {
                 headers => json_object(headers::text[]), tenant_id => tenant_id, user_id => user_id, user_roles => user_roles,
                 correlation_id => correlation_id, causation_id => causation_id, traceparent => traceparent""";
 
-    /** A statement ends at either limit, which bounds the memory of driver and server. */
+    /** A new statement starts at either limit, which bounds the memory use of driver and server. */
     private static final int MAX_ROWS = 5_000;
 
     private static final long MAX_SIZE = 4L << 20;
 
-    /** Reads the result for one row. */
     interface Reader<T> {
         T read(ResultSet row) throws SQLException;
     }
@@ -105,8 +110,8 @@ final class Batch {
     <T> List<T> write(Connection connection, Sql sql, Origin origin, Reader<T> reader) throws SQLException {
         if (!standsAlone && connection.getAutoCommit()) {
             throw new IllegalStateException(
-                    "the connection is in autocommit mode, so this row would commit apart from the change that justifies it;"
-                            + " call setAutoCommit(false) first, or standingAlone() on the row if nothing else justifies it");
+                    "the connection is in autocommit mode, so the row would commit separately from the application's changes;"
+                            + " call setAutoCommit(false) first, or call standingAlone() on the row to allow this");
         }
         List<T> results = new ArrayList<>(rows.size());
         try (PreparedStatement statement = connection.prepareStatement(rows.size() == 1 ? sql.one() : sql.many())) {
@@ -161,7 +166,7 @@ final class Batch {
         statement.setString(++position, origin.traceparent());
     }
 
-    /** Names and values in turn, as a literal: the elements of an array cannot be arrays of different lengths. */
+    /** Encodes alternating names and values as an array literal, because PostgreSQL has no ragged arrays. */
     private static @Nullable String arrayLiteral(Map<String, String> headers) {
         return headers.isEmpty()
                 ? null

@@ -6,12 +6,14 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something to be done later, with the identity of whoever scheduled it: {@code Command.of("mail.send").json("{\"to\": 7}")}.
- * Immutable. Its text form shows neither payload nor headers.
+ * A background task that an application schedules and a handler runs later, with the origin of the caller. For example:
+ * {@code Command.of("mail.send").json("{\"to\": 7}")}.
+ *
+ * <p>Immutable. {@link #toString} omits the payload and headers.
  */
 public final class Command extends Row<Command> {
 
-    /** Under one dedup key at most one command is pending. */
+    /** A deduplication key, and the action to take if a pending command already has that key. */
     record Dedup(String key, OnDuplicate onDuplicate) {}
 
     private final RowName name;
@@ -26,7 +28,7 @@ public final class Command extends Row<Command> {
     }
 
     /**
-     * A command of that name, without key and payload.
+     * Creates a command without ordering key or payload.
      *
      * @param name {@code segment(.segment)*}, at most 200 characters, optionally ending in {@code .vN}
      */
@@ -36,20 +38,24 @@ public final class Command extends Row<Command> {
     }
 
     /**
-     * At most one command is pending under this key.
+     * Sets the deduplication key. At most one command per key is pending at a time.
      *
      * @param dedupKey at most 512 characters
-     * @param onDuplicate what to do when there is one
+     * @param onDuplicate the action to take if a pending command already has this key
      */
     public Command dedup(String dedupKey, OnDuplicate onDuplicate) {
         Dedup changed = new Dedup(Text.required("dedup_key", dedupKey, Content.MAX_KEY), onDuplicate);
         return new Command(name, changed, maxAttempts, content());
     }
 
-    /** How often it is tried before it dies, in place of the retry policy's number; at least 1. */
+    /**
+     * Overrides the retry policy's limit of attempts before the command becomes a dead letter.
+     *
+     * @param attempts at least 1
+     */
     public Command maxAttempts(int attempts) {
         if (attempts < 1) {
-            throw new IllegalArgumentException("max_attempts is " + attempts + ", at least 1 is allowed");
+            throw new IllegalArgumentException("max_attempts is " + attempts + ", at least 1 is required");
         }
         return new Command(name, dedup, OptionalInt.of(attempts), content());
     }

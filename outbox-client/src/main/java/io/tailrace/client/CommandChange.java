@@ -1,13 +1,13 @@
 package io.tailrace.client;
 
-/** What came of an attempt to change a command. */
+/** The result of cancelling or rescheduling a command. */
 public enum CommandChange {
-    /** Done, if the transaction commits. */
+    /** The change takes effect when the transaction commits. */
     OK,
-    /** A worker, or another transaction that changes it, has it now; nothing was changed. */
+    /** A worker is running the command, or another transaction is changing it. Nothing was changed. */
     RUNNING,
-    /** There is no command of that id. */
+    /** No command has this id. */
     NOT_FOUND,
-    /** It is completed, cancelled or dead. */
+    /** The command is completed, cancelled or dead. Nothing was changed. */
     NOT_PENDING
 }

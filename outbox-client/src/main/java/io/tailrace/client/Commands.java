@@ -14,18 +14,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules commands and changes those that are pending. Uses the caller's connection only: never opens, commits, rolls back or
- * closes one. Thread-safe, as far as each thread brings its own connection.
+ * Schedules, reschedules and cancels commands in the caller's transaction.
+ *
+ * <p>Never opens, commits, rolls back or closes a connection. Thread-safe if each thread uses its own connection.
  */
 public final class Commands {
 
-    /** When: an instant, else a delay from now, else now. The database's clock, as it is the one that is asked later. */
+    /** Delays use the database's clock, because that clock later decides whether the command is due. */
     private static final String WHEN = "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
 
-    /**
-     * One round trip, and no privilege beyond INSERT and EXECUTE: RETURNING would need SELECT.
-     * Locks: the new row. Indexes: the exclusion constraint on id is written.
-     */
+    /** Generates the ids first, because RETURNING would require the SELECT privilege. Locks only the new rows. */
     private static final String INSERT = """
             WITH made AS (SELECT coalesce(id::uuid, %s.new_id()) AS made_id, * FROM :rows), written AS (
                 INSERT INTO %s (id, command_name, max_attempts, %s, run_at)
@@ -61,31 +59,32 @@ public final class Commands {
     }
 
     /**
-     * Schedules a command to run at once, that is when the caller's transaction has committed.
+     * Schedules a command to run as soon as the caller's transaction commits.
      *
-     * @return its id; with {@link OnDuplicate#IGNORE} that of the one that is pending
-     * @throws DuplicateCommandException as {@link OnDuplicate} says
-     * @throws IllegalStateException if the connection is in autocommit mode and the command does not stand alone
-     * @throws IllegalArgumentException if the origin has a value that is too long
-     * @throws SQLException from the driver; 22P02 if the payload is not JSON, 23P01 if there is a command of this id
+     * @return the command's id, or the id of the pending duplicate with {@link OnDuplicate#IGNORE}
+     * @throws DuplicateCommandException in the cases described by {@link OnDuplicate}
+     * @throws IllegalStateException if the connection is in autocommit mode, unless {@link Row#standingAlone} was
+     *     called
+     * @throws IllegalArgumentException if a field of the origin is too long
+     * @throws SQLException with SQLSTATE 22P02 if the payload is not JSON, or 23P01 if the id already exists
      */
     public UUID schedule(Connection connection, Command command) throws SQLException {
         return scheduleAll(connection, List.of(command)).get(0);
     }
 
     /**
-     * As {@link #schedule(Connection, Command)}, not before an instant.
+     * Schedules a command to run no earlier than the given instant. See {@link #schedule(Connection, Command)}.
      *
-     * @param runAt of the database's clock, years −4711 to 294276; {@link Instant#MAX} for never, until it is rescheduled
+     * @param runAt by the database's clock, in the years −4711 to 294276; {@link Instant#MAX} to wait until rescheduled
      */
     public UUID schedule(Connection connection, Command command, Instant runAt) throws SQLException {
         return scheduleAll(connection, List.of(command), runAt).get(0);
     }
 
     /**
-     * As {@link #schedule(Connection, Command)}, not before a time has passed from now on.
+     * Schedules a command to run after a delay. See {@link #schedule(Connection, Command)}.
      *
-     * @param delay 0 to 36,525 days
+     * @param delay from now, 0 to 36,525 days
      */
     public UUID schedule(Connection connection, Command command, Duration delay) throws SQLException {
         return scheduleAll(connection, List.of(command), delay).get(0);
@@ -103,17 +102,17 @@ public final class Commands {
         return write(connection, commands, Collections.nCopies(commands.size(), RunAt.ONCE));
     }
 
-    /** As {@link #scheduleAll(Connection, List)}, not before an instant. */
+    /** Schedules commands to run no earlier than the given instant. See {@link #scheduleAll(Connection, List)}. */
     public List<UUID> scheduleAll(Connection connection, List<Command> commands, Instant runAt) throws SQLException {
         return write(connection, commands, Collections.nCopies(commands.size(), RunAt.at(runAt)));
     }
 
-    /** As {@link #scheduleAll(Connection, List)}, after a delay. */
+    /** Schedules commands to run after a delay. See {@link #scheduleAll(Connection, List)}. */
     public List<UUID> scheduleAll(Connection connection, List<Command> commands, Duration delay) throws SQLException {
         return write(connection, commands, Collections.nCopies(commands.size(), RunAt.after(delay)));
     }
 
-    /** As {@link #scheduleAll(Connection, List)}, each command not before the instant at its index. */
+    /** Schedules each command for the instant at the same index. See {@link #scheduleAll(Connection, List)}. */
     public List<UUID> scheduleAll(Connection connection, List<Command> commands, List<Instant> runAt)
             throws SQLException {
         if (runAt.size() != commands.size()) {
@@ -123,22 +122,22 @@ public final class Commands {
         return write(connection, commands, runAt.stream().map(RunAt::at).toList());
     }
 
-    /** Sees to it that a pending command never runs. */
+    /** Cancels a pending command, so that it never runs. */
     public CommandChange cancel(Connection connection, UUID id) throws SQLException {
         return change(connection, cancel, id, null);
     }
 
-    /** Moves a pending command to another instant. If that is ahead, the other commands of its key do not wait for it. */
+    /** Changes when a pending command is due. A command moved into the future does not block its ordering key. */
     public CommandChange reschedule(Connection connection, UUID id, Instant runAt) throws SQLException {
         return change(connection, reschedule, id, RunAt.at(runAt));
     }
 
-    /** Moves a pending command to a time from now. */
+    /** Makes a pending command due after the given delay from now. */
     public CommandChange reschedule(Connection connection, UUID id, Duration delay) throws SQLException {
         return change(connection, reschedule, id, RunAt.after(delay));
     }
 
-    /** Moves a pending command to now, also one that waits for its next attempt. */
+    /** Makes a pending command due now, even if it is waiting for a retry. */
     public CommandChange runNow(Connection connection, UUID id) throws SQLException {
         return change(connection, runNow, id, null);
     }

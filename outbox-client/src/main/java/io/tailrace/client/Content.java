@@ -9,21 +9,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What events and commands have in common. Immutable.
+ * The fields that events and commands share: id, ordering key, payload and headers. Immutable.
  *
- * @param id null to have one made
- * @param key the ordering key
- * @param payload what the row carries
- * @param headers the row's own, in the order of their adding
- * @param standsAlone whether the row needs no transaction around it
+ * @param id null to generate one
+ * @param headers custom headers, in insertion order
+ * @param standsAlone whether the row may be written in autocommit mode
  */
 record Content(
         @Nullable UUID id, @Nullable String key, Payload payload, Map<String, String> headers, boolean standsAlone) {
 
-    /** Characters; a database index and a Kafka key take it. */
+    /** In characters. A key of this length fits in a database index entry and a Kafka record key. */
     static final int MAX_KEY = 512;
 
-    /** Names and values of a row's own headers together, in bytes of UTF-8. */
+    /** Limit on the total UTF-8 size of a row's custom header names and values. */
     static final int MAX_HEADER_BYTES = 16 * 1024;
 
     static final Content EMPTY = new Content(null, null, Payload.NONE, Map.of(), false);
@@ -43,8 +41,7 @@ record Content(
     Content withHeader(String name, String value) {
         if (name.isEmpty() || HeaderName.isReserved(name)) {
             throw new IllegalArgumentException(
-                    "header '" + name
-                            + "' cannot be used: a name may not be empty, nor one that Tailrace writes from the row or its origin");
+                    "header '" + name + "' cannot be used: the name is empty or reserved by Tailrace");
         }
         Map<String, String> more = new LinkedHashMap<>(headers);
         more.put(Text.storable("header name", name), Text.storable("header " + name, value));

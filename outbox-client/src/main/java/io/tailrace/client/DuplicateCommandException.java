@@ -2,7 +2,10 @@ package io.tailrace.client;
 
 import java.util.UUID;
 
-/** A command was not scheduled, because another is pending under the same dedup key. The caller's transaction is unharmed. */
+/**
+ * Thrown when a command is not scheduled because a pending command has the same deduplication key. The caller's
+ * transaction remains usable.
+ */
 public final class DuplicateCommandException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -16,19 +19,18 @@ public final class DuplicateCommandException extends RuntimeException {
                         pending,
                         dedupKey,
                         running
-                                ? " and is being run now, perhaps without what this transaction has changed: roll back"
-                                        + " and try again"
+                                ? " and is running now, so it may miss this transaction's changes; roll back and try again"
                                 : ""));
         this.pending = pending;
         this.running = running;
     }
 
-    /** The id of the command that is pending. */
+    /** Returns the id of the pending command. */
     public UUID pending() {
         return pending;
     }
 
-    /** Whether a worker has it now. */
+    /** Returns whether a worker is running the pending command. */
     public boolean running() {
         return running;
     }

@@ -4,8 +4,10 @@ import io.tailrace.contract.name.RowName;
 import java.util.OptionalInt;
 
 /**
- * Something that happened: {@code Event.of("sales.order-placed").key("o-1").json("{\"total\": 12}")}. Immutable. Its text form
- * shows neither payload nor headers.
+ * A business event that an application publishes to Kafka through the outbox. For example: {@code
+ * Event.of("sales.order-placed").key("o-1").json("{\"total\": 12}")}.
+ *
+ * <p>Immutable. {@link #toString} omits the payload and headers.
  */
 public final class Event extends Row<Event> {
 
@@ -19,15 +21,18 @@ public final class Event extends Row<Event> {
     }
 
     /**
-     * An event of that name, without key and payload.
+     * Creates an event without ordering key or payload.
      *
-     * @param name two segments at least, {@code segment(.segment)+}, at most 200 characters, optionally ending in {@code .vN}
+     * @param name {@code segment(.segment)+}, at most 200 characters, optionally ending in {@code .vN}
      */
     public static Event of(String name) {
         return new Event(Text.name("event_name", name, RowName.event(name)), OptionalInt.empty(), Content.EMPTY);
     }
 
-    /** States the version; without it that of the name counts, else 1. It may not contradict the name. */
+    /**
+     * Sets the event's version, which must match the name's {@code .vN} suffix if present. Defaults to the suffix, or
+     * 1.
+     */
     public Event version(int stated) {
         if (name.version(OptionalInt.of(stated)).isEmpty()) {
             throw new IllegalArgumentException(

@@ -9,19 +9,20 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Runs work once for each event of a subscription, however often the event comes. Uses the caller's connection only: never opens,
- * commits, rolls back or closes one. Thread-safe, as far as each thread brings its own connection.
+ * Makes a consumer idempotent by recording the ids of handled events in the caller's transaction.
+ *
+ * <p>Never opens, commits, rolls back or closes a connection. Thread-safe if each thread uses its own connection.
  */
 public final class Inbox {
 
     /**
-     * What is done for an event.
+     * The application code that handles one event.
      *
-     * @param <E> what it may throw
+     * @param <E> the checked exception that the code may throw
      */
     @FunctionalInterface
     public interface Work<E extends Exception> {
-        /** Does it with the connection that was handed to {@link Inbox#once}, in its transaction. */
+        /** Handles the event. Must use the connection and transaction that were passed to {@link Inbox#once}. */
         void run() throws E, SQLException;
     }
 
@@ -35,26 +36,29 @@ public final class Inbox {
     }
 
     /**
-     * Runs the work unless it was done before, and writes down that it was, in the caller's transaction. If the work throws, nothing
-     * is written down and the exception goes on: roll back, or what the work has written so far is committed by itself.
+     * Runs the work and records the event as handled, unless the subscription has already handled it.
      *
-     * @param subscription whose inbox: two subscriptions handle an event once each
-     * @param eventId {@code ce_id} of the record
-     * @return whether the work was run, and if not, why
+     * <p>If the work throws, the event is not recorded and the exception propagates. The caller must then roll back,
+     * because a commit would keep the partial work.
+     *
+     * @param subscription the subscription's name; each subscription handles an event once
+     * @param eventId the record's {@code ce_id} header
+     * @return whether the work ran, or why it did not
      * @throws IllegalStateException if the connection is in autocommit mode
-     * @throws SQLException from the driver; 23505 or 40001 if another transaction, which this one's snapshot did not see, was faster
+     * @throws SQLException with SQLSTATE 23505 or 40001 if another transaction handled the event after this transaction
+     *     took its snapshot
      */
     public <E extends Exception> InboxOutcome once(
             Connection connection, String subscription, UUID eventId, Work<E> work) throws SQLException, E {
         if (!Topics.isSubscriptionName(subscription)) {
             throw new IllegalArgumentException(
                     "subscription '" + subscription
-                            + "' must be 1 to 60 of a-z, 0-9, '_' and '-', beginning with a letter, and none of Tailrace's own");
+                            + "' must be 1 to 60 characters of a-z, 0-9, '_' and '-', start with a letter, and not be a reserved name");
         }
         if (connection.getAutoCommit()) {
             throw new IllegalStateException(
-                    "the connection is in autocommit mode, so the work and the note that it is done would"
-                            + " commit apart; call setAutoCommit(false) first");
+                    "the connection is in autocommit mode, so the work and its inbox row would commit separately; call "
+                            + "setAutoCommit(false) first");
         }
         InboxOutcome outcome = InboxOutcome.of(call(connection, begin, subscription, eventId));
         if (outcome == InboxOutcome.RAN) {

@@ -1,14 +1,14 @@
 package io.tailrace.client;
 
-/** What came of an event that was offered to the inbox. */
+/** The result of {@link Inbox#once}: whether the event was handled, or why it was skipped. */
 public enum InboxOutcome {
-    /** The work was run, and with the transaction it is done for good. */
+    /** The work ran. The event counts as handled when the transaction commits. */
     RAN,
-    /** It had been done before; nothing was run. */
+    /** Skipped, because the event was already handled. */
     DUPLICATE,
-    /** Another transaction is at it now; nothing was run. Offer it again, unless the other one is known to succeed. */
+    /** Skipped, because another transaction is handling the event. Retry unless that transaction is known to commit. */
     RUNNING,
-    /** An executor of this subscription tried it, failed, and will try again or has given it up; nothing was run. */
+    /** Skipped, because the event failed in an executor and is waiting for a retry or is a dead letter. */
     WAITING;
 
     static InboxOutcome of(String answer) {

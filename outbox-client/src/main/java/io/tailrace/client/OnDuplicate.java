@@ -3,15 +3,17 @@ package io.tailrace.client;
 import java.util.Locale;
 
 /**
- * What to do when a command is pending under the same dedup key. While a worker runs that one, each of them throws
- * {@link DuplicateCommandException} after half a second: what this transaction has changed it may not have seen.
+ * The action to take when a new command has the same deduplication key as a pending command.
+ *
+ * <p>If a worker is still running the pending command after half a second, every mode throws {@link
+ * DuplicateCommandException}. That run may have missed the changes of the caller's transaction.
  */
 public enum OnDuplicate {
     /** Throw {@link DuplicateCommandException}; the transaction stays usable. */
     REJECT,
-    /** Leave it, and return its id. It does not begin before this transaction has ended, and so sees what this one has written. */
+    /** Keep the pending command and return its id. It starts only after this transaction ends, so it sees the changes. */
     IGNORE,
-    /** Cancel it and schedule the new one. */
+    /** Cancel the pending command and schedule the new one. */
     REPLACE;
 
     String text() {

@@ -2,10 +2,10 @@ package io.tailrace.client;
 
 import io.tailrace.contract.record.Origin;
 
-/** Says on whose behalf the calling thread acts; asked once for each row. */
+/** Supplies the tenant, user and trace context of the calling thread. Called once per publish or schedule call. */
 @FunctionalInterface
 public interface OriginProvider {
 
-    /** {@link Origin#NONE} when it acts for nobody in particular. */
+    /** Returns the current origin, or {@link Origin#NONE} if there is none. */
     Origin current();
 }

@@ -4,7 +4,7 @@ import io.tailrace.contract.record.Origin;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the provider and holds its answer to the limits. Thread-safe. */
+/** Gets the current origin from an {@link OriginProvider} and enforces its length limits. Thread-safe. */
 final class Origins {
 
     private static final System.Logger LOG = System.getLogger(Origins.class.getName());
@@ -16,7 +16,7 @@ final class Origins {
         this.provider = provider;
     }
 
-    /** @throws IllegalArgumentException naming field and limit, if a value other than the roles is too long */
+    /** @throws IllegalArgumentException if a field is too long and cannot be truncated */
     Origin current() {
         Origin origin = provider.current();
         return new Origin(
@@ -28,7 +28,10 @@ final class Origins {
                 Text.optional("traceparent", origin.traceparent(), Origin.MAX_TRACEPARENT));
     }
 
-    /** Losing a role takes rights away and gives none, so a long list is cut rather than refused; a cut role would be another one. */
+    /**
+     * Dropping roles only removes privileges, so it is safe. Cuts at a comma, because a partial name could be another
+     * role.
+     */
     private @Nullable String roles(@Nullable String roles) {
         if (roles == null || Text.length(roles) <= Origin.MAX_ROLES) {
             return Text.optional("user_roles", roles, Origin.MAX_ROLES);
@@ -41,8 +44,8 @@ final class Origins {
         if (toldOfCut.compareAndSet(false, true)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "user_roles has {0} characters, at most {1} are carried: it is cut at a comma, and handlers see the first roles"
-                            + " only. Said once; further rows are cut in silence.",
+                    "user_roles has {0} characters, at most {1} are stored. The list is truncated at a comma, so handlers see"
+                            + " only the first roles. This warning is logged once.",
                     Integer.toString(Text.length(roles)),
                     Integer.toString(Origin.MAX_ROLES));
         }

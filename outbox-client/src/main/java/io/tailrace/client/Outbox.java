@@ -8,15 +8,14 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Writes events, as rows of the outbox table or as messages in the log ({@link TailraceClient.Builder#outboxMode}). Uses the caller's connection only: never opens, commits, rolls back or closes one. Thread-safe, as far as each
- * thread brings its own connection.
+ * Publishes events in the caller's transaction, as outbox rows or as WAL messages. See {@link
+ * TailraceClient.Builder#outboxMode}.
+ *
+ * <p>Never opens, commits, rolls back or closes a connection. Thread-safe if each thread uses its own connection.
  */
 public final class Outbox {
 
-    /**
-     * One round trip, and no privilege beyond INSERT and EXECUTE: RETURNING would need SELECT.
-     * Locks: the new row. Indexes: the one on id is written.
-     */
+    /** Generates the ids first, because RETURNING would require the SELECT privilege. Locks only the new rows. */
     private static final String INSERT = """
             WITH made AS (SELECT coalesce(id::uuid, %s.new_id()) AS made_id, * FROM :rows), written AS (
                 INSERT INTO %s (id, event_name, event_version, %s) SELECT made_id, name, number::integer, %s FROM made :order)
@@ -38,13 +37,14 @@ public final class Outbox {
     }
 
     /**
-     * Writes an event in the caller's transaction: it is carried if that commits, and never was if it does not.
+     * Writes an event in the caller's transaction. The event reaches Kafka only if the transaction commits.
      *
-     * @return the id of the event, which is {@code ce_id} of every record of it
-     * @throws IllegalStateException if the connection is in autocommit mode and the event does not stand alone
-     * @throws IllegalArgumentException if the origin has a value that is too long
-     * @throws SQLException from the driver, with SQLSTATE 22P02 if the payload is not JSON; PostgreSQL has then ended the transaction;
-     *     with SQLSTATE 54000 if a message is larger than the database lets it be, see {@code tailrace.emit}
+     * @return the event's id, which is the {@code ce_id} header of its Kafka records
+     * @throws IllegalStateException if the connection is in autocommit mode, unless {@link Row#standingAlone} was
+     *     called
+     * @throws IllegalArgumentException if a field of the origin is too long
+     * @throws SQLException with SQLSTATE 22P02 if the payload is not JSON, or 54000 if a WAL message exceeds the size
+     *     limit of {@code tailrace.emit}; PostgreSQL then aborts the transaction
      */
     public UUID publish(Connection connection, Event event) throws SQLException {
         return publishAll(connection, List.of(event)).get(0);

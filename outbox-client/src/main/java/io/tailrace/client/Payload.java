@@ -4,11 +4,10 @@ import io.tailrace.contract.record.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a row carries: JSON text, or bytes, or nothing, which is not the same as the JSON text {@code null}.
+ * The body of an event or command: JSON text, binary data or none. The JSON text {@code null} counts as a body.
  *
- * @param json kept to the byte; the database checks that it is JSON
- * @param binary anything else
- * @param contentType of either; null for the default of its kind
+ * @param json stored byte for byte; the database validates the syntax
+ * @param contentType null for the default of JSON or binary payloads
  */
 record Payload(
         @Nullable String json,

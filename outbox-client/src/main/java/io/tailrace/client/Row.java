@@ -4,10 +4,12 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What an application hands over to be carried. Immutable: each method returns a new value. What would be refused later is refused
- * here, by an {@link IllegalArgumentException} that names the field and its limit.
+ * Base class of {@link Event} and {@link Command}, with methods to set the id, ordering key, payload and headers.
  *
- * @param <S> event or command
+ * <p>Immutable: each method returns a copy. An invalid value causes an {@link IllegalArgumentException} that names the
+ * field and its limit.
+ *
+ * @param <S> the concrete row type
  */
 public abstract sealed class Row<S extends Row<S>> permits Event, Command {
 
@@ -24,8 +26,8 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
     }
 
     /**
-     * The ordering key: rows of one table with one key are delivered in the order of their commits. Without one a row is ordered with
-     * no other.
+     * Sets the ordering key. Rows of the same table and key are delivered in commit order. Rows without a key are
+     * unordered.
      *
      * @param key at most 512 characters
      */
@@ -33,18 +35,18 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
         return with(content.withKey(key));
     }
 
-    /** A JSON payload, carried to the byte as it is. The text {@code null} is a payload; a row without one has none. */
+    /** Sets a JSON payload, which is delivered byte for byte. The text {@code null} differs from having no payload. */
     public final S json(String json) {
         return with(content.withPayload(Payload.ofJson(json)));
     }
 
-    /** A JSON payload as UTF-8, carried to the byte as it is. */
+    /** Sets a UTF-8 encoded JSON payload, which is delivered byte for byte. */
     public final S json(byte[] utf8) {
         return json(Text.utf8("payload", utf8));
     }
 
     /**
-     * A payload that is not JSON.
+     * Sets a binary payload.
      *
      * @param contentType such as {@code application/octet-stream}, at most 255 characters
      */
@@ -52,20 +54,24 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
         return with(content.withPayload(Payload.ofBinary(bytes, contentType)));
     }
 
-    /** What the payload is, in place of {@code application/json}; call it after the payload is given. At most 255 characters. */
+    /**
+     * Overrides the default content type, {@code application/json}. Call this after setting the payload.
+     *
+     * @param contentType at most 255 characters
+     */
     public final S contentType(String contentType) {
         return with(content.withPayload(content.payload().as(contentType)));
     }
 
     /**
-     * A header of the row's own; replaces one of the same name. All of them together have at most 16 KiB. The names that Tailrace writes
-     * are reserved: see {@link io.tailrace.contract.header.HeaderName}.
+     * Adds or replaces a custom header. All custom headers together may take up to 16 KiB. The names in {@link
+     * io.tailrace.contract.header.HeaderName} are reserved.
      */
     public final S header(String name, String value) {
         return with(content.withHeader(name, value));
     }
 
-    /** Several headers, each as {@link #header}. */
+    /** Adds or replaces several custom headers. See {@link #header}. */
     public final S headers(Map<String, String> more) {
         Content changed = content;
         for (Map.Entry<String, String> header : more.entrySet()) {
@@ -74,12 +80,12 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
         return with(changed);
     }
 
-    /** An id of the caller's own, in place of a new one: the idempotency key that every reader sees. */
+    /** Sets the id instead of generating one. Consumers use the id as the idempotency key. */
     public final S id(UUID id) {
         return with(content.withId(id));
     }
 
-    /** This row justifies itself: it may be written on a connection in autocommit mode, in a transaction of its own. */
+    /** Allows writing this row in autocommit mode. Use it for a row that does not belong to another database change. */
     public final S standingAlone() {
         return with(content.alone());
     }

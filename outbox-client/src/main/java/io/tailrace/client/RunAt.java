@@ -13,17 +13,17 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a command is to run: at an instant, or after a delay that the database's clock measures, or at once when both are null.
- * Microseconds, rounded up, so that nothing is early.
+ * The due time of a command as SQL parameters: an instant, a delay by the database's clock, or neither for "now".
+ * Values are rounded up to microseconds, so that no command runs early.
  *
- * @param instant as PostgreSQL reads it under any DateStyle and time zone
+ * @param instant in a format that PostgreSQL parses under any DateStyle and time zone
  * @param delay ISO 8601, such as {@code PT90S}
  */
 record RunAt(@Nullable String instant, @Nullable String delay) {
 
     static final RunAt ONCE = new RunAt(null, null);
 
-    /** What PostgreSQL's {@code timestamptz} holds. */
+    /** The range of PostgreSQL's {@code timestamptz}. */
     private static final Instant EARLIEST =
             OffsetDateTime.of(-4711, 1, 1, 0, 0, 0, 0, ZoneOffset.UTC).toInstant();
 
@@ -37,7 +37,7 @@ record RunAt(@Nullable String instant, @Nullable String delay) {
             .appendPattern("-MM-dd HH:mm:ss.SSSSSSx G")
             .toFormatter(Locale.US);
 
-    /** {@link Instant#MAX} and {@link Instant#MIN} stand for the infinities. */
+    /** Maps {@link Instant#MAX} and {@link Instant#MIN} to {@code infinity} and {@code -infinity}. */
     static RunAt at(Instant instant) {
         if (instant.equals(Instant.MAX)) {
             return new RunAt("infinity", null);
@@ -46,8 +46,9 @@ record RunAt(@Nullable String instant, @Nullable String delay) {
             return new RunAt("-infinity", null);
         }
         if (instant.isBefore(EARLIEST) || instant.isAfter(LATEST)) {
-            throw new IllegalArgumentException("run_at %s is not between %s and %s; Instant.MAX stands for never"
-                    .formatted(instant, EARLIEST, LATEST));
+            throw new IllegalArgumentException(
+                    "run_at %s is not between %s and %s; use Instant.MAX for a command that is never due"
+                            .formatted(instant, EARLIEST, LATEST));
         }
         Instant micros = instant.truncatedTo(ChronoUnit.MICROS);
         Instant rounded = micros.equals(instant) ? micros : micros.plus(1, ChronoUnit.MICROS);

@@ -5,8 +5,9 @@ import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
 
 /**
- * What an application holds, one for each database: {@link #outbox()}, {@link #commands()} and {@link #inbox()}. Has no connection of
- * its own and nothing to close. Thread-safe.
+ * An application's entry point for publishing events, scheduling commands and deduplicating received events.
+ *
+ * <p>Create one client per database. It holds no connection and need not be closed. Thread-safe.
  */
 public final class TailraceClient {
 
@@ -21,32 +22,32 @@ public final class TailraceClient {
         this.inbox = new Inbox(tables);
     }
 
-    /** For tables of the usual names, and rows on behalf of nobody in particular. */
+    /** Creates a client with the default table names and no origin. */
     public static TailraceClient create() {
         return builder().build();
     }
 
-    /** To say more. */
+    /** Returns a builder for a client with custom settings. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Publishes events. */
+    /** Returns the API for publishing events. */
     public Outbox outbox() {
         return outbox;
     }
 
-    /** Schedules commands. */
+    /** Returns the API for scheduling commands. */
     public Commands commands() {
         return commands;
     }
 
-    /** Handles events once. */
+    /** Returns the API for handling each received event once. */
     public Inbox inbox() {
         return inbox;
     }
 
-    /** Not thread-safe. */
+    /** Configures a {@link TailraceClient}. Not thread-safe. */
     public static final class Builder {
 
         private TableNames tables = TableNames.DEFAULT;
@@ -55,28 +56,28 @@ public final class TailraceClient {
 
         private Builder() {}
 
-        /** Where the tables stand, if not under the usual names. */
+        /** Sets the schema and table names. Defaults to {@link TableNames#DEFAULT}. */
         public Builder tables(TableNames names) {
             this.tables = names;
             return this;
         }
 
         /**
-         * What events are in the database. As messages they are cheaper to carry and leave nothing behind, but can be neither queried
-         * nor published again. Commands are rows in any case.
+         * Sets whether events are written as table rows (the default) or WAL messages. Messages are cheaper and need no
+         * purging, but cannot be queried or republished. Commands are always table rows.
          */
         public Builder outboxMode(OutboxMode mode) {
             this.outboxMode = mode;
             return this;
         }
 
-        /** Fills the origin of every row. */
+        /** Sets the provider of the origin that is stored with each row. */
         public Builder origin(OriginProvider provider) {
             this.origin = provider;
             return this;
         }
 
-        /** The client. */
+        /** Creates the client. */
         public TailraceClient build() {
             return new TailraceClient(tables, outboxMode, origin);
         }

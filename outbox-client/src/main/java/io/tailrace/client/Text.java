@@ -7,12 +7,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Holds text to what a column takes, before the database would refuse it and end the caller's transaction. */
+/** Validates the length and encoding of text fields in the client, where an error does not abort the transaction. */
 final class Text {
 
     private Text() {}
 
-    /** Characters as PostgreSQL counts them. */
+    /** Counts code points, as PostgreSQL does. */
     static int length(String text) {
         return text.codePointCount(0, text.length());
     }
@@ -30,11 +30,11 @@ final class Text {
         return storable(field, text);
     }
 
-    /** Neither NUL nor half a character: PostgreSQL takes neither, and a replacement would be another text. */
+    /** Rejects NUL and unpaired surrogates. PostgreSQL cannot store them, and replacing them would alter the text. */
     static String storable(String field, String text) {
         if (text.indexOf('\0') >= 0 || !StandardCharsets.UTF_8.newEncoder().canEncode(CharBuffer.wrap(text))) {
             throw new IllegalArgumentException(
-                    field + " holds a NUL or half of a surrogate pair, which no text column takes");
+                    field + " contains a NUL or an unpaired surrogate, which PostgreSQL cannot store as text");
         }
         return text;
     }
@@ -46,7 +46,7 @@ final class Text {
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException(field + " is not UTF-8; other bytes go in as binary", e);
+            throw new IllegalArgumentException(field + " is not UTF-8; use binary() for other data", e);
         }
     }
 

@@ -1,6 +1,6 @@
 /**
- * The application's side: rows of the outbox and of commands, written over the connection the application already holds,
- * so that they stand or fall with its own transaction.
+ * The API with which applications publish events and schedule commands. Rows are written on the application's own
+ * connection, so they commit or roll back with its transaction. Start at {@link io.tailrace.client.TailraceClient}.
  */
 @NullMarked
 package io.tailrace.client;

@@ -8,27 +8,27 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Changes tables that are in use. A change waits for whoever has read or written the table in a transaction that is open, and all who come
- * later, applications with their inserts and executors with their claims, queue behind the change: so it waits shortly, lets them pass, and
- * comes again.
+ * Runs migration steps under an advisory lock, with lock timeouts and retries that keep live tables available.
+ *
+ * <p>DDL waits for every open transaction that has used the table, and later inserts and claims queue behind the DDL. A
+ * step therefore waits briefly, backs off so that the queue drains, and retries. Attempts are counted, so no clock is
+ * needed.
  */
 final class BusyTables {
 
-    /** With the two seconds of each, and the one after it: three minutes. */
+    /** About three minutes: each attempt waits two seconds and backs off for one. */
     static final int TRIES = 60;
 
-    /** Progress is told at the first try, and then at each of so many. */
     private static final int TOLD_EVERY = 10;
 
     private static final String WAIT = "SET LOCAL lock_timeout = '2s'";
 
-    /** The others have waited as long as that; now they run. */
     private static final String LET_PASS = "SELECT pg_catalog.pg_sleep(1)";
 
-    /** lock_not_available, and deadlock_detected: either way nothing of the change is left. */
+    /** lock_not_available and deadlock_detected. Both roll the step back completely. */
     private static final Set<String> IN_USE = Set.of("55P03", "40P01");
 
-    /** Not what they run: that may hold a payload. Those that wait for a lock themselves are in nobody's way for longer. */
+    /** Lists sessions with granted locks on the schema's tables. Omits their queries, which may contain payloads. */
     private static final String HOLDERS = """
             SELECT format('pid %s (%s, %s) has %s on %s%s', h.pid, h.usename,
                 coalesce(nullif(h.application_name, ''), 'without a name'), h.modes, h.tables,
@@ -44,10 +44,10 @@ final class BusyTables {
                 GROUP BY a.pid, a.usename, a.application_name, a.xact_start) h
             ORDER BY h.xact_start LIMIT 3""";
 
-    /** The key holds the schema, because migrations of two schemas do not disturb each other. */
+    /** The lock key includes the schema, so that different schemas can be migrated concurrently. */
     private static final String LOCK = "SELECT pg_catalog.%s(pg_catalog.hashtextextended('tailrace migrate ' || ?, 0))";
 
-    /** Another migration, and the transactions of any database that a new slot waits for. */
+    /** Lists other migrations, and the open transactions in any database that delay the creation of a slot. */
     private static final String OPEN = """
             SELECT who FROM (
                 SELECT format('pid %s (%s, %s) %s', a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'without a name'),
@@ -66,10 +66,7 @@ final class BusyTables {
     private final int tries;
     private final Consumer<String> progress;
 
-    /**
-     * @param tries how often a change is tried
-     * @param progress hears who is in the way, a line at a time
-     */
+    /** @param progress receives lines that name the blocking sessions */
     BusyTables(Connection connection, String schema, int tries, Consumer<String> progress) {
         this.connection = connection;
         this.schema = schema;
@@ -78,10 +75,10 @@ final class BusyTables {
     }
 
     /**
-     * Does the work in one transaction under the migration lock, again and again while tables that it needs are in use.
+     * Runs DDL in one transaction under the migration lock, and retries while its tables are locked.
      *
-     * @param what the work is, for people
-     * @throws SQLException of state 55P03, naming who is in the way, when the tables never were free
+     * @param what a description for messages
+     * @throws SQLException with SQLSTATE 55P03 or 40P01, naming the blocking sessions, if all attempts fail
      */
     void change(String what, Jdbc.Work work) throws SQLException {
         for (int attempt = 1; ; attempt++) {
@@ -99,13 +96,15 @@ final class BusyTables {
                 String holders = holders();
                 if (attempt == tries) {
                     throw new SQLException(
-                            "%s: the tables were in use at each of %d tries, nothing of it is done: %s. Fix: run it when it is quiet, or stop the executors and whatever else holds a transaction open, then run it again; what was applied before stays"
+                            ("%s: the tables were in use during all %d attempts, so this step was rolled back: %s. Fix: retry under "
+                                            + "lower load, or first stop the executors and end other open transactions; earlier steps remain applied")
                                     .formatted(what, tries, holders),
                             failed.getSQLState(),
                             failed);
                 }
                 if (attempt % TOLD_EVERY == 1) {
-                    progress.accept("%s waits, try %d of %d: %s".formatted(what, attempt, tries, holders));
+                    progress.accept(
+                            "%s is waiting for a lock, attempt %d of %d: %s".formatted(what, attempt, tries, holders));
                 }
                 Jdbc.list(connection, LET_PASS, row -> true);
             }
@@ -113,9 +112,10 @@ final class BusyTables {
     }
 
     /**
-     * Does work that blocks no application in one transaction under the migration lock. Waits one second for each try.
+     * Runs a step that blocks no application, in one transaction under the migration lock. The lock timeout is one
+     * second per allowed attempt.
      *
-     * @throws SQLException of state 55P03, naming the sessions that it waited for
+     * @throws SQLException with SQLSTATE 55P03, naming the blocking sessions
      */
     void waiting(String what, Jdbc.Work work) throws SQLException {
         try {
@@ -136,7 +136,7 @@ final class BusyTables {
         }
     }
 
-    /** Keeps the migration lock between the steps of the work too. Behind a pooler that is impossible, and migrations share the steps. */
+    /** Holds the migration lock across all steps. A pooler prevents session locks, so migrations may interleave there. */
     void alone(Jdbc.Work work) throws SQLException {
         if (!Jdbc.isDirect(connection)) {
             work.run();
@@ -159,11 +159,11 @@ final class BusyTables {
         return holders.isEmpty() ? all() : String.join("; ", holders);
     }
 
-    /** A timeout does not say which lock it waited for, and a table can be locked without a transaction id. */
+    /** A timeout does not identify the lock, and a session can lock a table without having a transaction id. */
     private String all() throws SQLException {
         List<String> sessions = new ArrayList<>(sessions(OPEN));
         sessions.addAll(sessions(HOLDERS));
-        return sessions.isEmpty() ? "those sessions have ended by now" : String.join("; ", sessions);
+        return sessions.isEmpty() ? "the blocking sessions have since ended" : String.join("; ", sessions);
     }
 
     private List<String> sessions(String query) throws SQLException {

@@ -2,10 +2,9 @@ package io.tailrace.schema;
 
 import java.util.List;
 
-/** What the publication carries, in the order of the tables. Everything else stays in the database. */
+/** The columns that the PostgreSQL publication includes, in table order. Other columns are not replicated. */
 public final class CapturedColumns {
 
-    /** Of the outbox. */
     public static final List<String> OUTBOX = List.of(
             "id",
             "event_name",
@@ -22,7 +21,7 @@ public final class CapturedColumns {
             "causation_id",
             "traceparent");
 
-    /** Of the commands. {@code run_at} is the one instant that is carried. */
+    /** {@code run_at} is the only captured timestamp. */
     public static final List<String> COMMAND = List.of(
             "id",
             "command_name",

@@ -3,17 +3,16 @@ package io.tailrace.schema;
 import java.util.Objects;
 
 /**
- * One thing in a database that is not as Tailrace expects it.
+ * A mismatch between the expected and the actual database schema, with its fix.
  *
- * @param where the table with its schema, or the publication
+ * @param where the qualified table name, or the publication
  * @param what the column, index, constraint, function or property
- * @param expected what should stand there, {@code absent} if nothing should
- * @param actual what stands there, {@code absent} if nothing does
- * @param fix what to run or to decide
+ * @param expected the expected definition, or {@link #ABSENT}
+ * @param actual the actual definition, or {@link #ABSENT}
+ * @param fix a statement or instruction for the operator
  */
 public record Difference(String where, String what, String expected, String actual, String fix) {
 
-    /** Stands for a thing that is not there. */
     public static final String ABSENT = "absent";
 
     public Difference {
@@ -24,7 +23,6 @@ public record Difference(String where, String what, String expected, String actu
         Objects.requireNonNull(fix, "fix");
     }
 
-    /** One line for people. */
     @Override
     public String toString() {
         return "%s: %s is %s, expected %s. Fix: %s".formatted(where, what, actual, expected, fix);

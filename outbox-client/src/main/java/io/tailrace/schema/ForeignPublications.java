@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds publications of other tools because of which PostgreSQL refuses UPDATE or DELETE on Tailrace's tables. Stateless. */
+/** Finds other tools' publications that make PostgreSQL reject UPDATE or DELETE on Tailrace's tables. */
 final class ForeignPublications {
 
     private ForeignPublications() {}

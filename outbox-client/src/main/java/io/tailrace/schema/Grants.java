@@ -5,14 +5,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Roles that are to use the tables. All of them get INSERT, EXECUTE and the insert views, and can read no row.
+ * The database roles to which a migration grants INSERT, EXECUTE and the insert views. They cannot read rows.
  *
- * @param applications insert rows and handle events: they may also write in the inbox, of any subscription
- * @param writers only insert rows; they lose the inbox if they had it
+ * <p>The insert views are created only with the grants, because views block changes of column types.
+ *
+ * @param applications roles that insert rows and may also write the inbox of any subscription
+ * @param writers roles that only insert rows; their inbox privileges are revoked
  */
 public record Grants(List<String> applications, List<String> writers) {
 
-    /** Nobody. */
     public static final Grants NONE = new Grants(List.of(), List.of());
 
     public Grants {
@@ -20,7 +21,7 @@ public record Grants(List<String> applications, List<String> writers) {
         writers = List.copyOf(writers);
     }
 
-    /** The SQL for each role, in order. */
+    /** Returns the grant statements by role, in order. */
     Map<String, String> sql(Template template, Scope scope) {
         Map<String, String> byRole = new LinkedHashMap<>();
         applications.forEach(role -> byRole.put(role, sql(template.withRole(role), scope, "grants_inbox.sql")));

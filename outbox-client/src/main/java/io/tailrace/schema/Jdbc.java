@@ -9,15 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The few forms in which this package talks to a database. */
+/** JDBC helpers for the queries and transactions of schema migrations and checks. */
 final class Jdbc {
 
-    /** Reads one row. */
     interface Reader<T> {
         T read(ResultSet row) throws SQLException;
     }
 
-    /** Something that runs within a transaction. */
     interface Work {
         void run() throws SQLException;
     }
@@ -49,7 +47,7 @@ final class Jdbc {
         return !list(connection, sql, row -> true, parameters).isEmpty();
     }
 
-    /** Any number of statements, separated by semicolons. */
+    /** Executes one or more statements, separated by semicolons. */
     static void run(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);
@@ -57,7 +55,7 @@ final class Jdbc {
         }
     }
 
-    /** All or nothing, on a connection in autocommit mode, which is in that mode again afterwards. */
+    /** Runs the work in one transaction. Expects a connection in autocommit mode, and restores that mode. */
     static void transaction(Connection connection, Work work) throws SQLException {
         connection.setAutoCommit(false);
         try {
@@ -80,10 +78,10 @@ final class Jdbc {
         }
     }
 
-    /** Whether the connection is known to reach the server without a pooler, which announces a process id of its own. */
+    /** Whether the connection is known to bypass poolers. A pooler reports a process id that differs from the backend's. */
     static boolean isDirect(Connection connection) throws SQLException {
         try {
-            // By name: this module does not depend on the driver.
+            // Uses reflection, because this module does not depend on the driver.
             Class<?> driver = Class.forName("org.postgresql.PGConnection");
             return connection.isWrapperFor(driver)
                     && exists(

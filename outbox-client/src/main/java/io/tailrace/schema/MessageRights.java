@@ -5,10 +5,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Who may write messages into the log. */
+/** Warns if PUBLIC may call {@code pg_logical_emit_message}, which lets any role forge events and command changes. */
 final class MessageRights {
 
-    /** Reads catalogs only. The signatures differ between versions of PostgreSQL. Parameter: the schema. */
+    /** Looks the function up by name, because its signatures differ between PostgreSQL versions. Parameter: the schema. */
     private static final String OPEN = """
             SELECT string_agg(f.oid::regprocedure::text, ', ' ORDER BY f.oid), (
                 SELECT string_agg(DISTINCT quote_ident(r), ', ') FROM unnest(ARRAY[current_user::text,
@@ -25,7 +25,10 @@ final class MessageRights {
                 connection,
                 OPEN,
                 row ->
-                        "every role that may connect can write events, and change commands, as any user and tenant: PUBLIC may call pg_logical_emit_message. To end that, run as a superuser in this database: REVOKE EXECUTE ON FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s; and grant it to the roles of engine, executors and operators if they have their own"
+                        ("PUBLIC may call pg_logical_emit_message, so every role that can connect can write events and change "
+                                        + "commands as any user and tenant. To prevent this, run as a superuser in this database: REVOKE EXECUTE ON"
+                                        + " FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s; also grant it to any separate roles "
+                                        + "of the engine, executors and operators")
                                 .formatted(row.getString(1), row.getString(2)),
                 tables.schema());
     }

@@ -25,7 +25,7 @@ record MigrationHistory(List<Entry> entries) {
                 .anyMatch(file -> file.part() == part && find(file).isPresent());
     }
 
-    /** @throws StartRefused if a versioned file was applied with another text */
+    /** @throws StartRefused if a versioned file was applied with a different checksum */
     boolean needs(Migration file) {
         Entry applied = find(file).orElse(null);
         if (applied == null) {
@@ -38,7 +38,8 @@ record MigrationHistory(List<Entry> entries) {
             return applied.version() <= file.version();
         }
         throw new StartRefused(
-                "%s was applied with another text than this release has (checksum %s there, %s here): this database was made by a changed build. Fix: run the build that made it, or begin with an empty schema"
+                ("%s was applied with different content (checksum %s in the database, %s in this release), so a modified "
+                                + "build created this schema. Fix: run that build, or start with an empty schema")
                         .formatted(file.label(), applied.checksum(), file.checksum()));
     }
 

@@ -3,10 +3,10 @@ package io.tailrace.schema;
 import java.util.List;
 
 /**
- * What a migration did.
+ * The changes and warnings of one schema migration.
  *
- * @param done one line for each thing that was changed, in order; empty when everything stood already
- * @param notes what an operator should know although nothing is wrong
+ * @param done one line per change, in order; empty if the schema was up to date
+ * @param notes warnings for the operator that did not stop the migration
  */
 public record MigrationReport(List<String> done, List<String> notes) {
 
@@ -15,7 +15,6 @@ public record MigrationReport(List<String> done, List<String> notes) {
         notes = List.copyOf(notes);
     }
 
-    /** Whether anything was changed. */
     public boolean changed() {
         return !done.isEmpty();
     }

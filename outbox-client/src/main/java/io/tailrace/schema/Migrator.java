@@ -12,8 +12,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * One migration of one database. Crash points, in order: between two versions, the next run goes on with the one that is missing;
- * between slot and source row, the next run adopts the slot, as nobody has been granted INSERT yet and the tables are empty.
+ * Migrates one database: applies the missing SQL files, then creates the publication, slot, source row and grants.
+ *
+ * <p>After a crash between two files, the next run continues with the missing file. After a crash between slot and
+ * source row, the next run adopts the slot. The tables are still empty then, because INSERT is granted last.
  */
 final class Migrator {
 
@@ -43,7 +45,7 @@ final class Migrator {
     MigrationReport migrate(Grants grants) throws SQLException {
         if (!connection.getAutoCommit()) {
             throw new IllegalStateException(
-                    "a migration runs several transactions of its own; give it a connection in autocommit mode");
+                    "a migration manages its own transactions; pass a connection in autocommit mode");
         }
         Prerequisites.require(connection, tables, scope, ownership.slot());
         busy.alone(() -> steps(grants));
@@ -59,7 +61,9 @@ final class Migrator {
         }
         if (actual.relations().contains("schema_version")) {
             Shape expected = Shape.expected(scope).only(List.of("schema_version"));
-            refuse(ShapeComparison.of(tables, expected, actual), "a foreign table has this name");
+            refuse(
+                    ShapeComparison.of(tables, expected, actual),
+                    "a schema_version table exists that Tailrace did not create");
         } else {
             Jdbc.run(connection, template.fillResource("schema_version.sql"));
         }
@@ -74,7 +78,7 @@ final class Migrator {
         return missing;
     }
 
-    /** Each step is a transaction under the migration lock, and looks again at what another migration may have done. */
+    /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
     private void steps(Grants grants) throws SQLException {
         List<Migration> missing = new ArrayList<>();
         busy.waiting("reading the schema's version", () -> missing.addAll(prepare()));
@@ -83,7 +87,7 @@ final class Migrator {
         }
         refuse(
                 ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)),
-                "the tables are not as this release expects them");
+                "the tables do not match this release");
         if (scope == Scope.ALL) {
             replicaIdentity();
             busy.waiting("creating the publication", this::publication);
@@ -111,7 +115,7 @@ final class Migrator {
         }
     }
 
-    /** A table that a missing version would make is there already: somebody else made it, whatever it looks like. */
+    /** Rejects existing tables that a missing file would create. CREATE IF NOT EXISTS would hide a different definition. */
     private void refuseForeignTables(List<Migration> missing, Shape actual) {
         List<String> foreign = missing.stream()
                 .flatMap(migration -> migration.tables().stream())
@@ -123,7 +127,7 @@ final class Migrator {
         List<Difference> differences =
                 ShapeComparison.of(tables, Shape.expected(Scope.ALL).only(foreign), actual);
         String head =
-                "schema %s holds a table that Tailrace did not make (%s): rename it, or configure another schema or table name"
+                "schema %s contains a table that Tailrace did not create (%s): rename it, or configure another schema or table name"
                         .formatted(tables.schema(), String.join(", ", foreign));
         throw new StartRefused(
                 Stream.concat(Stream.of(head), differences.stream().map(Difference::toString))
@@ -136,7 +140,8 @@ final class Migrator {
                 .orElse(List.of());
         if (!contradictions.isEmpty()) {
             throw new StartRefused(
-                    "these tables belong to %s. A second engine on them would publish every row twice. Fix: configure the names of the owner, or other tables"
+                    ("these tables belong to %s. A second engine on them would publish every row twice. Fix: configure the "
+                                    + "owner's namespace, slot and publication, or use other tables")
                             .formatted(String.join("; ", contradictions)));
         }
     }
@@ -148,7 +153,7 @@ final class Migrator {
         }
     }
 
-    /** For partitions that were added since the last run. */
+    /** Covers partitions added since the last run. An event trigger would require a superuser. */
     private void replicaIdentity() throws SQLException {
         busy.change(
                 "setting the replica identity",
@@ -162,10 +167,11 @@ final class Migrator {
         if (PublicationCheck.exists(connection, ownership.publication())) {
             refuse(
                     PublicationCheck.of(connection, tables, ownership.publication()),
-                    "the publication is not as this release expects it; rows committed meanwhile may not have been published");
+                    "the publication does not match this release; rows committed since it was altered may not have been published");
         } else if (Source.read(connection, tables).isPresent()) {
             throw new StartRefused(
-                    "publication %s is gone although these tables had one; rows committed since then are captured by nobody. Fix: make it again with %s, then publish what passed: tailrace engine recover --from-table"
+                    ("publication %s no longer exists; rows committed since it was dropped are not captured. Fix: recreate it "
+                                    + "with %s, then publish the missed rows: tailrace engine recover --from-table")
                             .formatted(
                                     ownership.publication(),
                                     template.fillResource("publication.sql")
@@ -184,18 +190,20 @@ final class Migrator {
         if (source.isPresent()) {
             if (slot.isEmpty()) {
                 throw new StartRefused(
-                        "slot %s, made at %s, is gone: what was committed since it was last read is not in Kafka. Fix: do not make it again by hand, that would leave a gap; see what Kafka lacks with tailrace engine recover --from-table --dry-run, publish it with tailrace engine recover --from-table"
+                        ("slot %s, created at %s, no longer exists: rows committed since it was last read are not in Kafka. Fix: "
+                                        + "list them with tailrace engine recover --from-table --dry-run, then publish them with tailrace engine "
+                                        + "recover --from-table. Recreating the slot by hand would leave a gap")
                                 .formatted(ownership.slot(), source.get().slotCreatedLsn()));
             }
             return;
         }
-        // No source row: nobody was granted anything, so there should be no row. One that is there nobody would
-        // capture.
+        // Grants follow the source row, so the tables should be empty. A new slot would miss existing rows.
         String uncaptured = "SELECT FROM %s UNION ALL SELECT FROM %s LIMIT 1"
                 .formatted(tables.qualified(tables.outbox()), tables.qualified(tables.internalCommand()));
         if (Jdbc.exists(connection, uncaptured)) {
             throw new StartRefused(
-                    "%s or %s holds rows that were written before there was a slot: nobody captures them. Fix: move them aside, migrate, and insert them again"
+                    ("%s or %s contains rows written before the slot existed, which cannot be captured. Fix: move them to "
+                                    + "another table, migrate, and insert them again")
                             .formatted(tables.qualified(tables.outbox()), tables.qualified(tables.internalCommand())));
         }
         if (slot.isPresent()) {
@@ -218,7 +226,7 @@ final class Migrator {
         }
     }
 
-    /** All grants in the schema, as one text. */
+    /** Concatenates all privileges in the schema, to detect whether a grant changed any. */
     private String acls() throws SQLException {
         return Jdbc.first(connection, """
                         SELECT concat(n.nspacl,

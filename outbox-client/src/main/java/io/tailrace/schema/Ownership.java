@@ -4,11 +4,8 @@ import io.tailrace.contract.name.Namespace;
 import java.util.Objects;
 
 /**
- * To whom the tables of a database belong. Two engines on the same tables would publish every row twice, so this is written down once.
- *
- * @param namespace of the application
- * @param slot the replication slot
- * @param publication the publication
+ * The namespace, replication slot and publication that capture a database's tables. They are recorded once, because a
+ * second engine on the same tables would publish every row twice.
  */
 public record Ownership(String namespace, String slot, String publication) {
 
@@ -17,11 +14,15 @@ public record Ownership(String namespace, String slot, String publication) {
         Objects.requireNonNull(slot, "slot");
         Objects.requireNonNull(publication, "publication");
         if (!slot.matches("[a-z0-9_]{1,63}")) {
-            throw new IllegalArgumentException("slot '" + slot + "' must be 1 to 63 of a-z, 0-9 and '_'");
+            throw new IllegalArgumentException("slot '" + slot + "' must be 1 to 63 characters of a-z, 0-9 and '_'");
         }
     }
 
-    /** The names that follow from namespace and source: its database, unless it is configured with a name of its own. */
+    /**
+     * Derives the default slot and publication names.
+     *
+     * @param source the source's configured name, by default its database name
+     */
     public static Ownership of(Namespace namespace, String source) {
         return new Ownership(namespace.value(), namespace.slot(source), namespace.publication(source));
     }

@@ -5,12 +5,12 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** Makes a partitioned table of the outbox, so that old rows can be dropped by the partition. */
+/** Converts the outbox to a partitioned table, so that old rows can be removed by dropping partitions. */
 final class PartitionedOutbox {
 
     private static final int MOST_BYTES = 63;
 
-    /** Few, because each try reads the whole table. */
+    /** Low, because each attempt scans the whole table. */
     private static final int TRIES = 2;
 
     private PartitionedOutbox() {}
@@ -23,7 +23,7 @@ final class PartitionedOutbox {
         return withPartition(withPartition(Template.of(tables).with(ownership), tables, "default"), tables, "first");
     }
 
-    /** @return false when it is partitioned already */
+    /** @return false if the outbox is already partitioned */
     static boolean make(Connection connection, TableNames tables, Ownership ownership) throws SQLException {
         boolean isPlain = Jdbc.exists(
                 connection,

@@ -8,20 +8,15 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the server and the role must bring before anything is changed. All problems are named at once. */
+/** Checks the server settings and role privileges that a migration needs, and reports all problems together. */
 final class Prerequisites {
 
     private static final int OLDEST = 15;
     private static final int NEWEST = 18;
 
-    /**
-     * The server and the database.
-     *
-     * @param major version
-     */
+    /** The version and settings of the connected server and database. */
     record Server(int major, String version, String encoding, String walLevel, boolean inRecovery) {
 
-        /** Reads settings only. */
         private static final String QUERY = """
                 SELECT current_setting('server_version_num')::int / 10000, current_setting('server_version'),
                     current_setting('server_encoding'), current_setting('wal_level'), pg_is_in_recovery()""";
@@ -47,7 +42,8 @@ final class Prerequisites {
             }
             if (!encoding.equals("UTF8")) {
                 found.add(
-                        "the database is encoded in %s; payloads keep their bytes only in UTF8: create one with ENCODING 'UTF8' TEMPLATE template0"
+                        ("the database is encoded in %s, but only UTF8 preserves payload bytes; create a database with ENCODING "
+                                        + "'UTF8' TEMPLATE template0")
                                 .formatted(encoding));
             }
             if (inRecovery) {
@@ -60,7 +56,7 @@ final class Prerequisites {
         }
     }
 
-    /** What the connected role may do. */
+    /** The CREATE privileges of the connected role. */
     record Role(
             String name,
             String database,
@@ -68,7 +64,7 @@ final class Prerequisites {
             boolean schemaExists,
             boolean mayCreateInSchema) {
 
-        /** Reads catalogs only. Parameter: the schema. */
+        /** Parameter: the schema. */
         private static final String QUERY = """
                 SELECT r.rolname, current_database(),
                     has_database_privilege(current_database(), 'CREATE'), n.oid IS NOT NULL,
@@ -109,7 +105,10 @@ final class Prerequisites {
             SELECT c.relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
             WHERE n.nspname = ? AND c.relname = ANY (ARRAY[?, ?, 'delivery']) AND c.relrowsecurity ORDER BY 1""";
 
-    /** The server checks the right first, and then rejects the empty name. Managed services grant the right in ways of their own. */
+    /**
+     * Probes the replication privilege, which managed services grant in different ways. No slot is created: the server
+     * checks the privilege and then rejects the empty name.
+     */
     private static final String TRY_SLOT = """
             DO $$ BEGIN
                 PERFORM pg_catalog.pg_create_logical_replication_slot('', 'pgoutput');
@@ -118,7 +117,7 @@ final class Prerequisites {
 
     private Prerequisites() {}
 
-    /** @throws StartRefused naming each thing that is not met and its fix */
+    /** @throws StartRefused listing each unmet requirement and its fix */
     static void require(Connection connection, TableNames tables, Scope scope, String slot) throws SQLException {
         Hosting hosting = Jdbc.first(connection, Hosting.query(), row -> Hosting.valueOf(row.getString(1)))
                 .orElseThrow();
@@ -131,7 +130,7 @@ final class Prerequisites {
                 if (!"42501".equals(refused.getSQLState())) {
                     throw refused;
                 }
-                problems.add("role %s may not make a replication slot (%s); %s"
+                problems.add("role %s may not create a replication slot (%s); %s"
                         .formatted(
                                 TableNames.quoted(role.name()),
                                 String.valueOf(refused.getMessage())
@@ -147,7 +146,7 @@ final class Prerequisites {
         }
     }
 
-    /** What an operator should know. Row-level security may be wanted; rows that it hides from the executor look gone. */
+    /** Warns about row-level security. It may be intended, but the executor treats hidden rows as deleted. */
     static List<String> notes(Connection connection, TableNames tables) throws SQLException {
         return Jdbc.list(
                 connection,

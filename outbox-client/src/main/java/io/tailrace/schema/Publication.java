@@ -9,11 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A publication as the catalogs show it.
+ * The options and tables of a PostgreSQL publication, read from the system catalogs.
  *
- * @param id its OID; a publication that is created again under the same name has another one
- * @param options the options that are on, by the names in {@link PublicationCheck}
- * @param version {@code owner/xmin} of its catalog row. Every change of owner or options gives a new xmin, and freezing preserves it.
+ * @param id its OID, which changes if the publication is dropped and recreated
+ * @param options the enabled options, named as in {@link PublicationCheck}
+ * @param version {@code owner/xmin} of its catalog row. Every change of owner or options gives a new xmin, and freezing
+ *     preserves it.
  */
 public record Publication(String id, Set<String> options, List<Table> tables, String version) {
 

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Compares a publication with what the capture needs, for {@code db check}, {@code db migrate} and the engine. */
+/** Checks that a PostgreSQL publication has the tables, columns and options that the engine needs. */
 public final class PublicationCheck {
 
     private static final String PUBLISHED = "published";
 
-    /** What a difference does to the capture. */
+    /** The consequence of a misconfigured publication. */
     public enum Effect {
         /** The server skips rows and does not report it. */
         SKIPS_ROWS,
@@ -25,7 +25,11 @@ public final class PublicationCheck {
         WASTE
     }
 
-    /** @param problem completes the sentence "The publication ..." */
+    /**
+     * One misconfiguration of the publication.
+     *
+     * @param problem completes the sentence "The publication ..."
+     */
     public record Finding(Effect effect, String problem, Difference difference) {}
 
     private final TableNames tables;

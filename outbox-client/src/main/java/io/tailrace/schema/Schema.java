@@ -9,40 +9,40 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Tables, functions, publication and slot of a database: printed, made, compared. Stateless. */
+/** Entry point for migrating, checking and printing Tailrace's tables, functions, publication and slot. Stateless. */
 public final class Schema {
 
     private static final System.Logger LOG = System.getLogger(Schema.class.getName());
 
     private Schema() {}
 
-    /** As {@link #script(TableNames, Scope, Ownership, List)}, granting nobody anything. */
+    /** Like {@link #script(TableNames, Scope, Ownership, List)}, without grants. */
     public static String script(TableNames tables, Scope scope, Ownership ownership) {
         return script(tables, scope, ownership, List.of());
     }
 
     /**
-     * All that {@link #migrate} does to an empty place, as plain SQL to review and to run with psql.
+     * Returns a psql script that is equivalent to running {@link #migrate} on an empty schema.
      *
-     * @param ownership whose tables they will be; not used for {@link Scope#INBOX}
-     * @param roles of applications, which get INSERT and EXECUTE and nothing else
+     * @param ownership ignored for {@link Scope#INBOX}
+     * @param roles application roles, which are granted only INSERT and EXECUTE
      */
     public static String script(TableNames tables, Scope scope, Ownership ownership, List<String> roles) {
         return script(tables, scope, ownership, new Grants(roles, List.of()));
     }
 
-    /** As {@link #script(TableNames, Scope, Ownership, List)}, with roles that handle no events beside those that do. */
+    /** Like {@link #script(TableNames, Scope, Ownership, List)}, and also accepts roles without inbox access. */
     public static String script(TableNames tables, Scope scope, Ownership ownership, Grants grants) {
         return Script.of(tables, scope, ownership, grants);
     }
 
-    /** As {@link #migrate(Connection, TableNames, Scope, Ownership, List)}, granting nobody anything. */
+    /** Like {@link #migrate(Connection, TableNames, Scope, Ownership, List)}, without grants. */
     public static MigrationReport migrate(Connection connection, TableNames tables, Scope scope, Ownership ownership)
             throws SQLException {
         return migrate(connection, tables, scope, ownership, List.of());
     }
 
-    /** As {@link #migrate(Connection, TableNames, Scope, Ownership, List, Consumer)}; who is in the way is logged. */
+    /** Like {@link #migrate(Connection, TableNames, Scope, Ownership, List, Consumer)}, and logs the progress lines. */
     public static MigrationReport migrate(
             Connection connection, TableNames tables, Scope scope, Ownership ownership, List<String> roles)
             throws SQLException {
@@ -50,17 +50,18 @@ public final class Schema {
     }
 
     /**
-     * Brings a database to this release, under an advisory lock, each version in a transaction of its own. Does nothing that is done
-     * already. Waits for transactions that are open while it makes the slot. A version that needs a table which is in use waits for it 2 s at a
-     * time, so that nobody else waits longer, and lets the others pass, for three minutes at most.
+     * Creates the schema or upgrades it to this release. Idempotent.
      *
-     * @param connection direct to the server and in autocommit mode, as several transactions are run; it is not closed
-     * @param ownership whose tables they are; not used for {@link Scope#INBOX}
-     * @param roles of applications, which get INSERT and EXECUTE and nothing else, after everything else stands
-     * @param progress hears, a line at a time, which version waits, and whose transactions are in the way
-     * @return what was done
-     * @throws StartRefused when a table of that name is not ours or has another shape, when the tables belong to another namespace,
-     *     slot or publication, or when the server or the role lacks something; the message names all of it and the fix
+     * <p>Each file is applied in its own transaction, under an advisory lock. A file waits 2 s at a time for a table
+     * lock, which bounds the delay for other sessions, and is retried for up to three minutes. Creating the slot waits
+     * for open transactions.
+     *
+     * @param connection in autocommit mode, preferably without a pooler; it is left open
+     * @param ownership ignored for {@link Scope#INBOX}
+     * @param roles application roles, which are granted only INSERT and EXECUTE, as the last step
+     * @param progress receives lines that name a waiting step and the sessions that block it
+     * @throws StartRefused if a table was not created by Tailrace or has a different definition, if the tables belong
+     *     to another namespace, slot or publication, or if a server setting or privilege is missing
      */
     public static MigrationReport migrate(
             Connection connection,
@@ -74,7 +75,8 @@ public final class Schema {
     }
 
     /**
-     * As {@link #migrate(Connection, TableNames, Scope, Ownership, List, Consumer)}, with roles that handle no events beside those that do.
+     * Like {@link #migrate(Connection, TableNames, Scope, Ownership, List, Consumer)}, and also accepts roles without
+     * inbox access.
      */
     public static MigrationReport migrate(
             Connection connection,
@@ -88,29 +90,29 @@ public final class Schema {
     }
 
     /**
-     * Makes a table that is partitioned by {@code occurred_at} of the outbox, in one transaction. What it held becomes the DEFAULT
-     * partition; grants stay, policies of row-level security do not.
+     * Partitions the migrated outbox by {@code occurred_at}, in one transaction. A table with rows becomes a partition.
+     * Grants are kept, but row-level security policies are not.
      *
-     * @param connection as for {@link #migrate}, after which it is called
-     * @return false when it is partitioned already, and then nothing is changed
+     * @param connection as for {@link #migrate}
+     * @return false if the outbox was already partitioned
      */
     public static boolean partitionOutbox(Connection connection, TableNames tables, Ownership ownership)
             throws SQLException {
         return PartitionedOutbox.make(connection, tables, ownership);
     }
 
-    /** Tells {@code emit} the size of the largest record that the raw topics accept, unless an engine has started and done so. */
+    /** Stores the raw topics' record size limit for {@code emit}, unless an engine has already started and stored it. */
     public static void presetRecordLimit(Connection connection, TableNames tables, int bytes) throws SQLException {
         Jdbc.run(connection, recordLimitScript(tables, bytes));
     }
 
-    /** What {@link #presetRecordLimit} does, as plain SQL to run after that of {@link #script}. */
+    /** Returns the SQL of {@link #presetRecordLimit}, to run after {@link #script}. */
     public static String recordLimitScript(TableNames tables, int bytes) {
         return "\nUPDATE %s SET max_record_bytes = %s WHERE started_at IS NULL;\n"
                 .formatted(tables.qualified(TableNames.SOURCE), bytes);
     }
 
-    /** What {@link #partitionOutbox} does, as plain SQL to run after that of {@link #script}. */
+    /** Returns the SQL of {@link #partitionOutbox}, to run after {@link #script}. */
     public static String partitionScript(TableNames tables, Ownership ownership) {
         return Script.transaction(PartitionedOutbox.sql(tables, ownership));
     }
@@ -121,8 +123,10 @@ public final class Schema {
     }
 
     /**
-     * What is not as this release expects it: columns, types, defaults, nullability, indexes, constraints, functions, the
-     * publication that the source row names, and other publications that block changes. Only reads. What a database has beyond that is no difference unless it refuses rows.
+     * Compares the database with the schema of this release. Read-only.
+     *
+     * <p>Covers columns, types, defaults, nullability, indexes, constraints, functions, Tailrace's publication, and
+     * other publications that block changes. Additional objects are reported only if they can reject rows.
      */
     public static List<Difference> differences(Connection connection, TableNames tables, Scope scope)
             throws SQLException {
@@ -148,7 +152,7 @@ public final class Schema {
         return List.copyOf(found);
     }
 
-    /** What an operator should know although nothing is wrong yet, each with what to do. Only reads. */
+    /** Returns warnings about the replication slot, each with its fix. Read-only. */
     public static List<String> notices(Connection connection, TableNames tables) throws SQLException {
         Optional<Source> source = Source.read(connection, tables);
         return source.isEmpty()
@@ -157,14 +161,14 @@ public final class Schema {
     }
 
     /**
-     * What to know of the right to write messages into the log, which PostgreSQL gives to everybody: whoever has it publishes events, and changes
-     * commands, as anybody. Empty once it was taken from PUBLIC. Only reads.
+     * Returns a warning if PUBLIC may write WAL messages, which is PostgreSQL's default. That privilege lets any role
+     * publish events and change commands as any user. Read-only.
      */
     public static Optional<String> messageNotice(Connection connection, TableNames tables) throws SQLException {
         return MessageRights.notice(connection, tables);
     }
 
-    /** The owner of the tables, once they have one. The table must exist. */
+    /** Reads the source row; empty until a migration has written it. The {@code source} table must exist. */
     public static Optional<Source> source(Connection connection, TableNames tables) throws SQLException {
         return Source.read(connection, tables);
     }

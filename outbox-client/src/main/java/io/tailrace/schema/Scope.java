@@ -1,10 +1,10 @@
 package io.tailrace.schema;
 
-/** Which part of the schema a database needs. */
+/** Selects whether a database gets the full Tailrace schema or only the inbox. */
 public enum Scope {
-    /** Everything: events and commands are captured here. */
+    /** The full schema, for a database whose events and commands are captured. */
     ALL,
-    /** Only the inbox of a handler: the delivery table and what {@code Inbox.once} needs. No publication, no slot. */
+    /** Only the {@code delivery} table and its functions, without publication or slot. */
     INBOX;
 
     boolean contains(Scope part) {

@@ -2,7 +2,7 @@ package io.tailrace.schema;
 
 import io.tailrace.contract.name.TableNames;
 
-/** Prints what {@link Migrator} does to an empty database, as SQL for psql. */
+/** Generates the psql script for a new installation, with the same steps as {@link Migrator}. */
 final class Script {
 
     private static final String HEAD = """

@@ -10,17 +10,19 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What stands in a schema, or should: for every aspect of every table, and every function, its definition. The names that can be
- * configured are those of {@link TableNames#DEFAULT}, and {@code <schema>} stands for the schema. Immutable.
+ * The expected or actual definitions of a schema's tables, columns, indexes, constraints and functions. Immutable.
+ *
+ * <p>Table names are normalized to {@link TableNames#DEFAULT}, and the schema name to {@code <schema>}.
  */
 final class Shape {
 
     /**
-     * One aspect.
+     * Identifies one schema object or column property.
      *
-     * @param relation the table, empty for functions
-     * @param kind relation, column, nullability, default, index, unique index, constraint, check, foreign key, function
-     * @param name the column or function; of an index or constraint its definition, as names of those mean nothing
+     * @param relation the table; empty for functions
+     * @param kind relation, column, nullability, default, index, unique index, constraint, check, foreign key or
+     *     function
+     * @param name the column or function name; for an index or constraint the definition, because its name is arbitrary
      */
     record Aspect(String relation, String kind, String name) implements Comparable<Aspect> {
         @Override
@@ -37,7 +39,7 @@ final class Shape {
         this.definitions = definitions;
     }
 
-    /** As the migrations of this release make it; a test keeps the file true. */
+    /** Loads the definitions that this release's migrations produce. {@code ShapeFilesTest} verifies the file. */
     static Shape expected(Scope scope) {
         Map<Aspect, String> definitions = new TreeMap<>();
         for (String line : Template.resource(fileOf(scope)).split("\n")) {
@@ -51,11 +53,11 @@ final class Shape {
         return scope == Scope.ALL ? "shape_all.tsv" : "shape_inbox.tsv";
     }
 
-    /** As it stands. Leaves the settings of the connection as they were. */
+    /** Reads the actual definitions from the catalogs. Leaves the connection's settings unchanged. */
     static Shape read(Connection connection, TableNames tables) throws SQLException {
         Map<Aspect, String> definitions = new TreeMap<>();
         Jdbc.Work read = () -> {
-            // Names are printed in full only outside of the search_path.
+            // PostgreSQL qualifies only names that are outside the search_path.
             Jdbc.run(
                     connection,
                     "SAVEPOINT tailrace_shape; SET LOCAL search_path = pg_catalog; SET LOCAL quote_all_identifiers = off; SET LOCAL standard_conforming_strings = on");
@@ -95,14 +97,14 @@ final class Shape {
                 .toList();
     }
 
-    /** Only these relations, and no functions. */
+    /** Returns a copy with only the given relations and no functions. */
     Shape only(List<String> relations) {
         Map<Aspect, String> kept = new TreeMap<>(definitions);
         kept.keySet().removeIf(aspect -> !relations.contains(aspect.relation()));
         return new Shape(kept);
     }
 
-    /** The text of the file that {@link #expected} reads. */
+    /** Formats the definitions as the file that {@link #expected} reads. */
     String print() {
         return definitions.entrySet().stream()
                 .map(entry -> String.join(

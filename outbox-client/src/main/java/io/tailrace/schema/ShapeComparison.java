@@ -7,9 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names what is missing, other, or in the way. What a database has beyond the expectation is left alone, so that an older release
- * runs on a newer schema, unless it refuses rows (a further column that must be filled) or turns into a key (a unique index on what
- * is captured).
+ * Compares the actual schema definitions with the expected ones, and suggests a fix for each difference.
+ *
+ * <p>Additional objects are accepted, so that an older release runs on a newer schema. The exceptions are mandatory
+ * columns, unique indexes and constraints, which can reject rows or become the key of captured records.
  */
 final class ShapeComparison {
 
@@ -50,7 +51,7 @@ final class ShapeComparison {
             case "relation" -> relation(aspect, wanted, String.valueOf(there));
             case "column" -> column(aspect, wanted, there);
             case "nullability", "default" -> {
-                // A missing column is named once, as a column.
+                // A missing column is reported once, not for each property.
                 if (there != null) {
                     property(aspect, wanted, there);
                 }
@@ -69,14 +70,14 @@ final class ShapeComparison {
 
     private String fixOf(Shape.Aspect aspect, String there) {
         if (there.startsWith("unlogged")) {
-            return "nothing of it reaches the WAL; " + alter(aspect) + "SET LOGGED";
+            return "its rows are not written to the WAL; " + alter(aspect) + "SET LOGGED";
         }
         return switch (there) {
             case "partitioned table without a DEFAULT partition" ->
-                "a row that no partition takes is refused; CREATE TABLE %s PARTITION OF %s DEFAULT"
+                "rows that match no partition are rejected; CREATE TABLE %s PARTITION OF %s DEFAULT"
                         .formatted(tables.qualified("outbox_default"), tableOf(aspect));
             case "partitioned table with a partition that is not logged" ->
-                "nothing of that partition reaches the WAL; ALTER TABLE <partition> SET LOGGED";
+                "that partition's rows are not written to the WAL; ALTER TABLE <partition> SET LOGGED";
             default -> "rename it, or configure other names";
         };
     }
@@ -147,7 +148,7 @@ final class ShapeComparison {
                     aspect.kind() + " " + aspect.name(),
                     Difference.ABSENT,
                     there,
-                    "drop it, or its constraint: it refuses rows");
+                    "drop the index or constraint, because it can reject rows");
         }
     }
 

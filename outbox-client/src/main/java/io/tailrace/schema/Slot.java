@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A replication slot that exists. */
+/** A replication slot as listed in {@code pg_replication_slots}, with the checks that a migration makes on it. */
 record Slot(String name, @Nullable String plugin, @Nullable String database, boolean temporary, boolean lost) {
 
     static Optional<Slot> read(Connection connection, String name) throws SQLException {
@@ -21,25 +21,27 @@ record Slot(String name, @Nullable String plugin, @Nullable String database, boo
                 name);
     }
 
-    /** From PostgreSQL 17 on a slot may be kept by standbys; one made by hand, or before an upgrade, is not. */
+    /** Warns if failover is off for the slot on PostgreSQL 17 or later, as for one created by hand or before an upgrade. */
     static List<String> notices(Connection connection, String name) throws SQLException {
-        // to_jsonb: the column came with PostgreSQL 17.
+        // to_jsonb avoids an error before PostgreSQL 17, where the column does not exist.
         return Jdbc.list(
                 connection,
                 """
                 SELECT slot_name FROM pg_catalog.pg_replication_slots s
                 WHERE slot_name = ? AND NOT (pg_catalog.to_jsonb(s) ->> 'failover')::boolean""",
                 row ->
-                        "slot %1$s is no failover slot: no standby keeps it, and a promotion loses it. If there is a standby, stop the engine and run over a replication connection: ALTER_REPLICATION_SLOT %1$s ( FAILOVER true )"
+                        ("slot %1$s is not a failover slot, so it is lost when a standby is promoted. If there is a standby, stop "
+                                        + "the engine and run on a replication connection: ALTER_REPLICATION_SLOT %1$s ( FAILOVER true )")
                                 .formatted(row.getString(1)),
                 name);
     }
 
-    /** @throws StartRefused unless it is ours to use */
+    /** @throws StartRefused unless this is a valid, permanent pgoutput slot of the connected database */
     void requireUsable(Connection connection) throws SQLException {
         if (!"pgoutput".equals(plugin) || !connection.getCatalog().equals(database) || temporary || lost) {
             throw new StartRefused(
-                    "there is a slot %s already that cannot be used (plugin %s, database %s%s%s). Fix: SELECT pg_drop_replication_slot('%s') if nobody reads it, or configure another namespace"
+                    ("slot %s already exists and cannot be used (plugin %s, database %s%s%s). Fix: run SELECT "
+                                    + "pg_drop_replication_slot('%s') if no consumer needs the slot, or configure another namespace")
                             .formatted(
                                     name,
                                     plugin,

@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The row that names the owner of the tables.
+ * The row of the {@code source} table, which records the namespace, slot and publication that capture the tables.
  *
- * @param ownership to whom they belong
- * @param slotCreatedLsn where the slot began, as PostgreSQL prints an LSN
+ * @param slotCreatedLsn the slot's initial LSN, in PostgreSQL's text format
  * @param started whether the engine's first position has been committed to Kafka
  */
 public record Source(Ownership ownership, String slotCreatedLsn, boolean started) {
@@ -27,7 +26,7 @@ public record Source(Ownership ownership, String slotCreatedLsn, boolean started
                         row.getBoolean(5)));
     }
 
-    /** In what the owner differs from another; empty when it is the same. */
+    /** Describes each recorded name that differs from the given one; empty if all match. */
     public List<String> contradictions(Ownership other) {
         List<String> found = new ArrayList<>();
         contradiction(found, "namespace", ownership.namespace(), other.namespace());

@@ -12,12 +12,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Fills names into the SQL files: {@code ${name}} becomes an identifier in double quotes, {@code ${name_text}} a literal. Immutable. */
+/**
+ * Substitutes the configured names for the placeholders in the schema's SQL files. {@code ${name}} becomes a quoted
+ * identifier, and {@code ${name_text}} a string literal. Immutable.
+ */
 final class Template {
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([a-z_]+)}");
 
-    /** The bodies of functions stand between these. */
+    /** The dollar quotes around function bodies. A name that contains one would end the body. */
     private static final List<String> BODY_QUOTES = List.of("$sql$", "$v7$");
 
     private final Map<String, String> values;
@@ -56,12 +59,12 @@ final class Template {
         return new Template(more);
     }
 
-    /** Every placeholder must have a value: a gap would be a bug of the file. */
+    /** @throws IllegalStateException if a placeholder has no value */
     String fill(String text) {
         return PLACEHOLDER.matcher(text).replaceAll(match -> {
             String value = values.get(match.group(1));
             if (value == null) {
-                throw new IllegalStateException("the SQL file names ${" + match.group(1) + "}, which nothing fills");
+                throw new IllegalStateException("the SQL placeholder ${" + match.group(1) + "} has no value");
             }
             return Matcher.quoteReplacement(value);
         });
@@ -74,16 +77,17 @@ final class Template {
     static String resource(String file) {
         try (InputStream in = Template.class.getResourceAsStream(file)) {
             if (in == null) {
-                throw new IllegalStateException("resource " + file + " is not beside " + Template.class.getName());
+                throw new IllegalStateException(
+                        "resource " + file + " was not found in the package of " + Template.class.getName());
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new UncheckedIOException("resource " + file, e);
+            throw new UncheckedIOException("cannot read resource " + file, e);
         }
     }
 
     static String literal(String text) {
-        // With E'' a backslash means the same whatever standard_conforming_strings says.
+        // An E'' literal does not depend on standard_conforming_strings.
         String doubled = text.replace("'", "''");
         return doubled.indexOf('\\') < 0 ? "'" + doubled + "'" : "E'" + doubled.replace("\\", "\\\\") + "'";
     }

@@ -1,11 +1,10 @@
 /**
- * The database side: the tables that applications write, the functions by which commands are changed, and the publication and slot
- * through which committed rows leave.
+ * Creates, upgrades and checks Tailrace's tables and functions, and the publication and slot that capture rows.
  *
  * <p>Tables are in versioned SQL files; functions, views and triggers are in repeatable files by topic. {@link
  * io.tailrace.schema.Migration} lists both. The previous release must keep working after every change. {@link
- * io.tailrace.schema.Schema} prints, applies and checks them. The order is tables, functions, publication, slot, source row, grants, so
- * that every row is captured.
+ * io.tailrace.schema.Schema} prints, applies and checks them. The order is tables, functions, publication, slot, source
+ * row, grants, so that every row is captured.
  */
 @NullMarked
 package io.tailrace.schema;

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The calls for many rows write what the single calls write, in order. */
+/** Tests that batch calls write the same rows as single calls, in order. */
 @RealParts
 class BatchTest {
 
@@ -53,7 +53,7 @@ class BatchTest {
     }
 
     @Test
-    void eventsAreThoseOfSingleCallsAsRowsAndAsMessages(Stack stack) throws SQLException {
+    void publishAllMatchesSingleCallsInBothOutboxModes(Stack stack) throws SQLException {
         List<Event> events = variants(Event.of("a.b").version(2)).stream()
                 .map(event -> event.id(UUID.randomUUID()))
                 .toList();
@@ -87,7 +87,7 @@ class BatchTest {
     }
 
     @Test
-    void commandsAreThoseOfSingleCalls(Stack stack) throws SQLException {
+    void scheduleAllMatchesSingleCalls(Stack stack) throws SQLException {
         List<Instant> times = List.of(
                 Instant.MAX,
                 Instant.MIN,
@@ -110,7 +110,7 @@ class BatchTest {
     }
 
     @Test
-    void duplicatesAreDecidedInTheOrderOfTheList(Stack stack) throws SQLException {
+    void resolvesDuplicatesInListOrder(Stack stack) throws SQLException {
         Command plain = Command.of("a");
         Command ignored = plain.dedup("d", OnDuplicate.IGNORE);
         try (Connection connection = Database.begin(stack)) {

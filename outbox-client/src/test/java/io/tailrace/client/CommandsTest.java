@@ -31,7 +31,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @CsvSource({"UTC,Pacific/Kiritimati", "Asia/Kathmandu,UTC", "America/St_Johns,Europe/Berlin"})
-    void anInstantIsAnInstantInEveryTimeZone(String session, String jvm, Stack stack) throws Exception {
+    void runAtIsIndependentOfTimeZones(String session, String jvm, Stack stack) throws Exception {
         Database.migrate(stack);
         TimeZone before = TimeZone.getDefault();
         TimeZone.setDefault(TimeZone.getTimeZone(jvm));
@@ -42,7 +42,7 @@ class CommandsTest {
             schedule(connection, "+10000-01-01T00:00:00Z", "253402300800000000");
             schedule(connection, "+294276-12-31T00:00:00Z", "9224317929600000000");
             schedule(connection, "1969-12-31T23:59:59.999999Z", "-1");
-            // Never early: what is finer than a microsecond is rounded up.
+            // Fractions of a microsecond are rounded up, so that the command never runs early.
             schedule(connection, "2026-01-01T00:00:00.000000001Z", "1767225600000001");
             schedule(connection, Instant.MAX, "Infinity");
             schedule(connection, Instant.MIN, "-Infinity");
@@ -69,7 +69,7 @@ class CommandsTest {
     }
 
     @Test
-    void aDelayIsMeasuredByTheDatabase(Stack stack) throws Exception {
+    void delayUsesDatabaseClock(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = begin(stack)) {
             COMMANDS.schedule(connection, Command.of("now"));
@@ -87,7 +87,7 @@ class CommandsTest {
     }
 
     @Test
-    void aTransactionThatRollsBackHasScheduledAndChangedNothing(Stack stack) throws Exception {
+    void rollbackUndoesSchedulingAndChanges(Stack stack) throws Exception {
         Database.migrate(stack);
         String all = "SELECT id, status, turn, run_at > now() FROM tailrace.internal_command ORDER BY id";
         try (Connection connection = begin(stack)) {
@@ -109,7 +109,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @EnumSource
-    void withoutATransactionOnlyWhatStandsAloneIsScheduled(OnDuplicate mode, Stack stack) throws Exception {
+    void autocommitRequiresStandingAlone(OnDuplicate mode, Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             Command plain = Command.of("mail");
@@ -129,7 +129,7 @@ class CommandsTest {
             UUID plainId = COMMANDS.schedule(connection, plain.standingAlone(), Duration.ofHours(1));
             UUID dedupId = COMMANDS.schedule(
                     connection, plain.dedup("welcome:7", mode).standingAlone(), Instant.parse("2030-01-01T00:00:00Z"));
-            // These change one row, which says by itself what it is: no transaction is wanted.
+            // Changes to an existing command are allowed in autocommit mode.
             assertThat(COMMANDS.runNow(connection, plainId)).isEqualTo(CommandChange.OK);
             assertThat(COMMANDS.cancel(connection, dedupId)).isEqualTo(CommandChange.OK);
             assertThat(rows(stack, "SELECT id, status, run_at <= now() FROM tailrace.internal_command ORDER BY run_at"))
@@ -138,7 +138,7 @@ class CommandsTest {
     }
 
     @Test
-    void oneCommandIsPendingUnderADedupKey(Stack stack) throws Exception {
+    void allowsOnePendingCommandPerDedupKey(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = begin(stack)) {
             Connection lent = lent(connection);
@@ -163,7 +163,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @EnumSource
-    void ofTwoConnectionsOneSchedules(OnDuplicate mode, Stack stack) throws Exception {
+    void concurrentDuplicatesLeaveOnePendingCommand(OnDuplicate mode, Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection one = begin(stack);
                 Connection two = begin(stack)) {
@@ -176,7 +176,7 @@ class CommandsTest {
                     throw new IllegalStateException(e);
                 }
             });
-            // The second one waits for the first one's transaction, as only its end decides.
+            // The second call blocks, because its result depends on whether the first transaction commits.
             Awaitility.await()
                     .until(() -> value(stack, "SELECT wait_event_type FROM pg_stat_activity WHERE pid = " + pid)
                             .equals("Lock"));
@@ -196,7 +196,7 @@ class CommandsTest {
     }
 
     @Test
-    void whatAWorkerHasIsNotChanged(Stack stack) throws Exception {
+    void runningCommandCannotBeChanged(Stack stack) throws Exception {
         Database.migrate(stack);
         UUID id;
         try (Connection connection = begin(stack)) {
@@ -226,11 +226,10 @@ class CommandsTest {
         }
     }
 
-    /** The caller has changed something, and counts on the pending command to see it. */
+    /** The caller that schedules a duplicate relies on the pending command to see its changes. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "REPLACE")
-    void noWorkerBeginsAPendingCommandBeforeItsSecondCallerHasCommitted(OnDuplicate mode, Stack stack)
-            throws Exception {
+    void claimWaitsUntilDuplicateSchedulerCommits(OnDuplicate mode, Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection one = begin(stack);
                 Connection two = begin(stack);
@@ -251,7 +250,7 @@ class CommandsTest {
                 }
                 return said;
             });
-            // Callers who come one after the other cannot keep it waiting for ever.
+            // New callers queue behind the waiting worker, so they cannot starve it.
             String joins = "SELECT pg_try_advisory_xact_lock_shared(tailrace.lock_key('commands', '" + id + "'))";
             Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> {
                 String joined = rows(two, joins).get(0);
@@ -290,7 +289,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneThatRunsIsWaitedForAMomentAndNotTakenForOneThatWillRun(OnDuplicate mode, Stack stack) throws Exception {
+    void duplicateOfRunningCommandIsRejectedUnlessTheRunEndsSoon(OnDuplicate mode, Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection worker = begin(stack);
                 Connection other = begin(stack)) {
@@ -321,9 +320,9 @@ class CommandsTest {
         }
     }
 
-    /** The mark of a run is a setting, and anybody may write one. */
+    /** The running command is identified by a session setting, which any role can set. */
     @Test
-    void aRoleThatOnlyInsertsCannotSayThatItRunsACommand(Stack stack) throws Exception {
+    void applicationRoleCannotForgeRunningCommandSetting(Stack stack) throws Exception {
         String role = stack.namespace() + "_web";
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN", "GRANT CONNECT ON DATABASE " + stack.database() + " TO " + role);
@@ -339,7 +338,7 @@ class CommandsTest {
             assertThat(rows(stack, "SELECT id, status FROM tailrace.internal_command"))
                     .containsExactly(charge + "|PENDING");
 
-            // Nor that it handles an event.
+            // The same applies to the setting for a running event.
             rows(web, "SELECT set_config('tailrace.running_delivery', 'billing " + charge + "', false)");
             stack.execute(
                     "INSERT INTO tailrace.delivery (subscription, event_id) VALUES ('billing', '" + charge + "')");
@@ -352,7 +351,7 @@ class CommandsTest {
     }
 
     @Test
-    void aRunMayScheduleItsOwnSuccessorButNotChangeItself(Stack stack) throws Exception {
+    void runningCommandCanScheduleSuccessorButNotCancelItself(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection worker = begin(stack)) {
             UUID running = COMMANDS.schedule(worker, dedup(OnDuplicate.REJECT));
@@ -365,7 +364,7 @@ class CommandsTest {
             assertThat(rows(worker, "SELECT id, status FROM tailrace.internal_command ORDER BY run_at"))
                     .containsExactly(running + "|COMPLETED", successor + "|PENDING");
             worker.rollback();
-            // The mark ends with the transaction.
+            // The setting is reset when the transaction ends.
             assertThat(COMMANDS.cancel(worker, running)).isEqualTo(CommandChange.OK);
             worker.rollback();
         }

@@ -19,7 +19,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the slot delivers of a change: exactly what was committed, in order with the inserts. */
+/** Tests the WAL messages that report command changes: only committed ones appear, in order with the inserts. */
 @RealParts
 class ControlMessagesTest {
 
@@ -31,7 +31,7 @@ class ControlMessagesTest {
     }
 
     @Test
-    void everyChangeIsHeardInOrderAndARolledBackOneIsNot(Stack stack) throws Exception {
+    void emitsOnlyCommittedChangesInOrder(Stack stack) throws Exception {
         UUID id;
         UUID undone;
         try (Connection connection = begin(stack)) {
@@ -57,7 +57,7 @@ class ControlMessagesTest {
     }
 
     @Test
-    void aRowThatWasStampedGetsANewTurn(Stack stack) throws Exception {
+    void changingStampedCommandRaisesItsRevision(Stack stack) throws Exception {
         UUID id;
         try (Connection connection = begin(stack)) {
             id = COMMANDS.schedule(connection, Command.of("mail").key("k\"1"));
@@ -70,7 +70,7 @@ class ControlMessagesTest {
                                     connection,
                                     "SELECT turn, attempts, hold, not_before <= clock_timestamp(), run_at = not_before FROM tailrace.internal_command"))
                     .containsExactly("5|3|null|t|t");
-            // Put off, it leaves the line of its key: others are not to wait for it.
+            // A postponed command gives up its place, so that it does not block its key.
             COMMANDS.reschedule(connection, id, Instant.parse("2031-01-01T00:00:00Z"));
             assertThat(rows(
                             connection,
@@ -85,14 +85,14 @@ class ControlMessagesTest {
                 .contains("\"turn\" : 5")
                 .contains("\"place\" : 281474976710661");
         assertThat(heard.get(2))
-                .as("its lane sends it out now")
+                .as("the lane dispatches the command immediately")
                 .startsWith(control("reschedule", id, 6, "281474976710661", "").replace("}", ""))
                 .doesNotContain("1924992000000");
         assertThat(heard.get(3)).isEqualTo(control("reschedule", id, 7, "null", "1924992000000"));
     }
 
     @Test
-    void aDeadCommandIsRequeuedOnceWithANewBudget(Stack stack) throws Exception {
+    void requeueResetsAttemptsOfDeadCommandOnce(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
             UUID id = COMMANDS.schedule(connection, Command.of("mail").dedup("d", OnDuplicate.REJECT));
             assertThat(rows(connection, "SELECT tailrace.requeue_command('" + id + "')"))
@@ -115,7 +115,7 @@ class ControlMessagesTest {
                     .containsExactly("PENDING|6|0|7|e|rejected|null|null");
             connection.commit();
         }
-        // The attempt that met the younger one is not heard: only cancel and the requeue that was done.
+        // The requeue that hit a duplicate emits nothing. Only the cancel and the successful requeue do.
         assertThat(heard(stack))
                 .hasSize(4)
                 .last()
@@ -125,7 +125,7 @@ class ControlMessagesTest {
     }
 
     @Test
-    void aReplacedCommandIsACancelledOneAndANewOne(Stack stack) throws Exception {
+    void replaceCancelsCommandAndInsertsCopy(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
             UUID id = COMMANDS.schedule(
                     connection,
@@ -161,7 +161,7 @@ class ControlMessagesTest {
                 .formatted(act, id, turn, place, runAt);
     }
 
-    /** Inserts and control messages as pgoutput sends them; what is left out is the frame of transactions and tables. */
+    /** Returns the slot's inserts and control messages, without transaction and table metadata. */
     private static List<String> heard(Stack stack) throws SQLException {
         String peek =
                 "SELECT data FROM pg_logical_slot_peek_binary_changes('%s', NULL, NULL, 'proto_version', '1', 'publication_names', '%s', 'messages', 'true')"

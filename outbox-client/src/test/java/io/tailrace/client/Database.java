@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** A migrated database, and connections as a careful application would lend them. */
+/** Migration, connection and query helpers for the client tests. */
 final class Database {
 
     private static final Set<String> FORBIDDEN =
@@ -39,10 +39,10 @@ final class Database {
         return Ownership.of(new Namespace(stack.namespace()), stack.database());
     }
 
-    /** In a transaction; the test commits or rolls back. */
+    /** Opens a connection with autocommit off. */
     static Connection begin(Stack stack) throws SQLException {
         Connection connection = stack.connect();
-        // What waits where it should not is a failure, not a build that hangs.
+        // An unexpected lock wait fails the test instead of hanging the build.
         rows(connection, "SELECT set_config('statement_timeout', '20s', false)");
         connection.setAutoCommit(false);
         return connection;
@@ -52,12 +52,13 @@ final class Database {
         return DriverManager.getConnection(stack.jdbcUrl().replace("user=postgres", "user=" + role));
     }
 
-    /** The same connection, but whoever ends or changes its transaction fails. */
+    /** Wraps a connection so that closing it or controlling its transaction fails the test. */
     static Connection lent(Connection connection) {
         return (Connection) Proxy.newProxyInstance(
                 Database.class.getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
                     if (FORBIDDEN.contains(method.getName())) {
-                        throw new AssertionError(method.getName() + " was called on a connection that is only lent");
+                        throw new AssertionError(
+                                method.getName() + " must not be called on the application's connection");
                     }
                     try {
                         return method.invoke(connection, arguments);

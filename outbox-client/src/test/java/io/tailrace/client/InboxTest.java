@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** On a database that has the inbox and nothing else of Tailrace. */
+/** Tests {@link Inbox} on a database that has only the inbox schema. */
 @RealParts
 class InboxTest {
 
@@ -35,7 +35,7 @@ class InboxTest {
     }
 
     @Test
-    void anEventIsHandledOnceForEachSubscription(Stack stack) throws Exception {
+    void handlesEventOncePerSubscription(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
             assertThat(once(lent(connection), "billing")).isEqualTo(InboxOutcome.RAN);
             assertThat(once(connection, "billing")).isEqualTo(InboxOutcome.DUPLICATE);
@@ -55,7 +55,7 @@ class InboxTest {
     }
 
     @Test
-    void workThatThrowsIsNotDone(Stack stack) throws Exception {
+    void failedWorkIsNotRecorded(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
             assertThatThrownBy(() -> INBOX.once(connection, "billing", event, () -> {
                         throw new IOException("printer on fire");
@@ -68,7 +68,7 @@ class InboxTest {
     }
 
     @Test
-    void whileOneIsAtItTheOtherDoesNothing(Stack stack) throws Exception {
+    void skipsEventThatAnotherTransactionIsHandling(Stack stack) throws Exception {
         try (Connection one = begin(stack);
                 Connection two = begin(stack)) {
             assertThat(once(one, "billing")).isEqualTo(InboxOutcome.RAN);
@@ -81,7 +81,7 @@ class InboxTest {
     }
 
     @Test
-    void whoeverClaimsMeetsOnOneLock(Stack stack) throws Exception {
+    void sharesAdvisoryLockWithExecutor(Stack stack) throws Exception {
         try (Connection executor = begin(stack);
                 Connection application = begin(stack)) {
             assertThat(rows(
@@ -95,7 +95,7 @@ class InboxTest {
     }
 
     @Test
-    void anOldSnapshotCannotDoItTwice(Stack stack) throws Exception {
+    void staleSnapshotCannotRecordEventTwice(Stack stack) throws Exception {
         try (Connection one = begin(stack);
                 Connection two = begin(stack)) {
             two.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
@@ -108,7 +108,7 @@ class InboxTest {
     }
 
     @Test
-    void whatTheExecutorOwnsIsLeftToIt(Stack stack) throws Exception {
+    void skipsEventThatAwaitsExecutorRetry(Stack stack) throws Exception {
         stack.execute("INSERT INTO tailrace.delivery (subscription, event_id, turn, attempts) VALUES ('billing', '"
                 + event + "', 1, 1)");
         try (Connection connection = begin(stack)) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class OriginsTest {
 
     @Test
-    void longRolesAreCutAtACommaAndToldOfOnce() {
+    void truncatesLongRolesAtCommaAndWarnsOnce() {
         String roles = "role-name,".repeat(51) + "x,last";
         Origins origins = new Origins(() -> new Origin("t", "u", roles, null, null, null));
 
@@ -39,13 +39,13 @@ class OriginsTest {
     }
 
     @Test
-    void aCommaRightBehindTheLimitLosesNothingThatFits() {
+    void keepsRoleThatEndsExactlyAtLimit() {
         String fits = "a".repeat(500) + "," + "b".repeat(11);
         assertThat(new Origins(() -> roles(fits + ",c")).current().userRoles()).isEqualTo(fits);
     }
 
     @Test
-    void whatCannotBeCutIsRefused() {
+    void rejectsLongValuesThatCannotBeTruncated() {
         assertThatThrownBy(() -> new Origins(() -> roles("x".repeat(513))).current())
                 .hasMessage("user_roles has 513 characters, at most 512 are allowed");
         assertThatThrownBy(() -> new Origins(() -> new Origin("t".repeat(65), null, null, null, null, null)).current())

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Events that are messages: what the log holds of them, and what is refused at the door. */
+/** Tests the encoding and validation of events that are written as WAL messages. */
 @RealParts
 class OutboxMessagesTest {
 
@@ -31,7 +31,7 @@ class OutboxMessagesTest {
             TailraceClient.builder().outboxMode(OutboxMode.MESSAGE).build();
 
     @Test
-    void standsAndFallsWithTheCallersTransactionAndLeavesNoRow(Stack stack) throws Exception {
+    void followsCallersTransactionAndInsertsNoRow(Stack stack) throws Exception {
         Database.migrate(stack);
         UUID kept;
         UUID last;
@@ -59,7 +59,7 @@ class OutboxMessagesTest {
     }
 
     @Test
-    void everyFieldStandsInItsPlace(Stack stack) throws Exception {
+    void encodesEveryField(Stack stack) throws Exception {
         Database.migrate(stack);
         Origin origin = new Origin("tenant", "user", "a,b", "corr", "cause", "00-trace");
         TailraceClient client = TailraceClient.builder()
@@ -89,7 +89,7 @@ class OutboxMessagesTest {
     }
 
     @Test
-    void whatATableWouldRefuseIsRefused(Stack stack) throws Exception {
+    void enforcesColumnAndSizeLimits(Stack stack) throws Exception {
         Database.migrate(stack);
         assertRefused(stack, "NULL", "", "", "event_name is null", "23502");
         for (String field : List.of(
@@ -111,7 +111,7 @@ class OutboxMessagesTest {
         assertRefused(stack, "'a.b'", "headers", "'{'", "json", "22P02");
         assertRefused(stack, "'a.b'", "payload", "to_json(repeat('x', 983040))", "at most 983040 are allowed", "54000");
         String large = "SELECT tailrace.emit('a.b', payload => to_json(repeat('x', 983040)))";
-        // A session may lower the limit for itself; only that of the database can be higher.
+        // A session can only lower the limit. Raising it requires a database setting.
         assertThatThrownBy(() -> stack.execute("SET tailrace.max_message_bytes = 1000000; " + large))
                 .hasMessageContaining("at most 983040 are allowed");
         stack.execute("ALTER DATABASE " + stack.database() + " SET tailrace.max_message_bytes = 1000000", large);
@@ -120,12 +120,12 @@ class OutboxMessagesTest {
     }
 
     @Test
-    void anApplicationNeedsExecuteAndNothingElse(Stack stack) throws Exception {
+    void requiresOnlyExecutePrivilege(Stack stack) throws Exception {
         String role = stack.namespace() + "_app";
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN",
                 "GRANT CONNECT ON DATABASE " + stack.database() + " TO " + role,
-                // Who may write messages at will can forge what the functions write.
+                // A role with this privilege could forge the messages that the schema's functions write.
                 """
                 DO $do$ DECLARE f regprocedure; BEGIN
                     FOR f IN SELECT oid FROM pg_proc WHERE proname = 'pg_logical_emit_message' LOOP
@@ -151,7 +151,7 @@ class OutboxMessagesTest {
     }
 
     @Test
-    void anyLegalNameWill(Stack stack) throws Exception {
+    void supportsSpecialCharactersInTableNames(Stack stack) throws Exception {
         TableNames odd = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
         Database.migrate(stack, odd, "postgres");
         TailraceClient client = TailraceClient.builder()

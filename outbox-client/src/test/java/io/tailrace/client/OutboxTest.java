@@ -25,7 +25,7 @@ class OutboxTest {
     private static final TailraceClient CLIENT = TailraceClient.create();
 
     @Test
-    void standsAndFallsWithTheCallersTransaction(Stack stack) throws Exception {
+    void commitsAndRollsBackWithCallersTransaction(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = begin(stack)) {
             Connection lent = lent(connection);
@@ -50,7 +50,7 @@ class OutboxTest {
     }
 
     @Test
-    void autocommitIsRefusedUnlessTheRowStandsAlone(Stack stack) throws Exception {
+    void autocommitRequiresStandingAlone(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             assertThatThrownBy(() -> CLIENT.outbox().publish(connection, Event.of("shop.opened")))
@@ -73,7 +73,7 @@ class OutboxTest {
     }
 
     @Test
-    void everyByteOfAPayloadIsKept(Stack stack) throws Exception {
+    void preservesPayloadBytes(Stack stack) throws Exception {
         Database.migrate(stack);
         List<String> payloads = List.of(
                 "null",
@@ -119,7 +119,7 @@ class OutboxTest {
     }
 
     @Test
-    void everyFieldFindsItsColumn(Stack stack) throws Exception {
+    void storesEveryFieldInItsColumn(Stack stack) throws Exception {
         Database.migrate(stack);
         Origin origin = new Origin("tenant", "user", "a,b", "corr", "cause", "00-trace");
         TailraceClient client = TailraceClient.builder().origin(() -> origin).build();
@@ -146,7 +146,7 @@ class OutboxTest {
     }
 
     @Test
-    void idsAreVersionSevenAndInOrderOfTime(Stack stack) throws Exception {
+    void generatesTimeOrderedVersion7Ids(Stack stack) throws Exception {
         Database.migrate(stack);
         assertThat(value(stack, """
                         WITH made AS MATERIALIZED (SELECT n, tailrace.new_id() AS id FROM generate_series(1, 5000) n)
@@ -158,7 +158,7 @@ class OutboxTest {
     }
 
     @Test
-    void anApplicationNeedsInsertAndExecuteAndNothingElse(Stack stack) throws Exception {
+    void requiresOnlyInsertAndExecutePrivileges(Stack stack) throws Exception {
         String role = stack.namespace() + "_app";
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN",
@@ -198,7 +198,7 @@ class OutboxTest {
     }
 
     @Test
-    void anyLegalNameWill(Stack stack) throws Exception {
+    void supportsSpecialCharactersInTableNames(Stack stack) throws Exception {
         TableNames odd = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
         Database.migrate(stack, odd, "postgres");
         TailraceClient client = TailraceClient.builder().tables(odd).build();

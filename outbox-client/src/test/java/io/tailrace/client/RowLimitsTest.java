@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What would be refused later is refused at the door, by field and limit. */
+/** Tests that events and commands reject invalid values before they reach the database. */
 class RowLimitsTest {
 
     private static final Event EVENT = Event.of("sales.order-placed");
@@ -29,8 +29,8 @@ class RowLimitsTest {
                         () -> Event.of("sales.order.v1").version(2)),
                 refused("event_version 0", () -> EVENT.version(0)),
                 refused("ordering_key has 513 characters, at most 512", () -> EVENT.key("😀".repeat(513))),
-                refused("ordering_key holds a NUL", () -> EVENT.key("a\0b")),
-                refused("payload holds a NUL or half of a surrogate pair", () -> EVENT.json("\"\ud800\"")),
+                refused("ordering_key contains a NUL", () -> EVENT.key("a\0b")),
+                refused("payload contains a NUL or an unpaired surrogate", () -> EVENT.json("\"\ud800\"")),
                 refused("payload is not UTF-8", () -> EVENT.json(new byte[] {'"', (byte) 0xff, '"'})),
                 refused(
                         "content_type has 256 characters, at most 255",
@@ -54,21 +54,21 @@ class RowLimitsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("refused")
-    void isRefusedByName(String message, Supplier<?> call) {
+    void rejectsInvalidValueAndNamesTheField(String message, Supplier<?> call) {
         assertThatThrownBy(call::get)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void theLimitItselfIsAllowed() {
+    void acceptsValuesAtTheLimit() {
         Event event = EVENT.key("😀".repeat(512)).header("x", "y".repeat(16383)).version(7);
         assertThat(event.content().key()).hasSize(1024);
         assertThat(Event.of("sales.order.v2").version(2).name().suffixVersion()).hasValue(2);
     }
 
     @Test
-    void aRowIsAValueThatNobodyChanges() {
+    void rowsAreImmutableValues() {
         byte[] bytes = "\"a\"".getBytes(StandardCharsets.UTF_8);
         Event one = EVENT.key("k").json(bytes).header("h", "1");
         bytes[1] = 'b';

@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A handler runs, or somebody has forgotten a transaction, while the tables are changed. */
+/** Tests migrations that are blocked by other sessions' open transactions. */
 @RealParts
 class BusyTablesTest {
 
     @Test
-    void aVersionThatMustWaitLetsTheOthersPassSaysWhoIsInTheWayAndComesAgain(Stack stack) throws Exception {
+    void blockedStepBacksOffReportsBlockerAndRetries(Stack stack) throws Exception {
         Ownership owner = Database.ownership(stack);
         String script = Schema.script(TableNames.DEFAULT, Scope.ALL, owner);
         Database.runScript(stack, script.substring(0, script.indexOf("BEGIN;\n\n-- V007")));
@@ -29,26 +29,29 @@ class BusyTablesTest {
 
             assertThatThrownBy(() -> migrator(connection, owner, 1, new ArrayList<>(), () -> {}))
                     .isInstanceOf(SQLException.class)
-                    .hasMessageContaining("V007 command_halts: the tables were in use at each of 1 tries")
+                    .hasMessageContaining("V007 command_halts: the tables were in use during all 1 attempts")
                     .hasMessageContaining("a long handler) has AccessShareLock on internal_command")
-                    .hasMessageContaining("Fix: run it when it is quiet");
+                    .hasMessageContaining("Fix: retry under lower load");
             assertThat(connection.getAutoCommit()).isTrue();
 
             List<String> told = new ArrayList<>();
             MigrationReport report = migrator(connection, owner, 3, told, () -> {
-                // Behind a change that waits it would wait too.
+                // This update would block if the migration were still waiting for its lock.
                 stack.execute("UPDATE tailrace.internal_command SET command_name = command_name");
                 holder.rollback();
             });
 
-            assertThat(told).singleElement().asString().startsWith("V007 command_halts waits, try 1 of 3: pid ");
+            assertThat(told)
+                    .singleElement()
+                    .asString()
+                    .startsWith("V007 command_halts is waiting for a lock, attempt 1 of 3: pid ");
             assertThat(report.done()).startsWith("applied V007 command_halts").contains("applied V010 renew");
         }
         assertThat(Database.differences(stack)).isEmpty();
     }
 
     @Test
-    void anotherMigrationAndATransactionThatDelaysTheSlotAreNamed(Stack stack) throws Exception {
+    void reportsConcurrentMigrationAndTransactionThatDelaysSlot(Stack stack) throws Exception {
         Ownership owner = Database.ownership(stack);
         try (Connection holder = stack.connect();
                 Connection connection = stack.connect()) {

@@ -10,7 +10,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the tests of this package do to a database. */
+/** Migration, script and query helpers for the schema tests. */
 final class Database {
 
     private Database() {}
@@ -58,7 +58,7 @@ final class Database {
         }
     }
 
-    /** As psql runs a script: transaction by transaction, and to the end of the first failure. */
+    /** Runs a script like psql: one transaction at a time, stopping at the first error. */
     static void runScript(Stack stack, String script) throws SQLException {
         try (Connection connection = stack.connect()) {
             for (String part : script.split("(?m)^(?=BEGIN;$)|(?<=^COMMIT;$)")) {

@@ -10,12 +10,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-/** Publications of other tools that publish UPDATE and DELETE of Tailrace's tables. */
+/** Tests Tailrace's tables when another tool's publication includes their updates and deletes. */
 @RealParts
 class ForeignPublicationsTest {
 
     @Test
-    void everyTableOfAnUpgradedSchemaWorksBesideAPublicationOfAllTables(Stack stack) throws Exception {
+    void upgradedTablesAllowDeletesWithPublicationForAllTables(Stack stack) throws Exception {
         String script = Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack));
         Database.runScript(stack, script.substring(0, script.indexOf("BEGIN;\n\n-- V012")));
         stack.execute("CREATE PUBLICATION other FOR ALL TABLES");
@@ -26,7 +26,7 @@ class ForeignPublicationsTest {
     }
 
     @Test
-    void aLaterPartitionTakesInsertsAndGetsItsIdentityFromAMigration(Stack stack) throws Exception {
+    void migrationSetsReplicaIdentityOnNewPartition(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute(
                 "CREATE PUBLICATION other FOR TABLES IN SCHEMA tailrace WITH (publish_via_partition_root = true)",
@@ -47,7 +47,7 @@ class ForeignPublicationsTest {
     }
 
     @Test
-    void aColumnListIsNamedOnlyIfItBlocksChanges(Stack stack) throws Exception {
+    void reportsColumnListOnlyIfItBlocksChanges(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute(
                 "CREATE PUBLICATION inserts FOR TABLE tailrace.outbox (id) WITH (publish = 'insert')",

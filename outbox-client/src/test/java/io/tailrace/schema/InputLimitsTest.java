@@ -10,12 +10,12 @@ import java.sql.Connection;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Who may write what, and how much of it. */
+/** Tests the write privileges and row size limits that the schema enforces. */
 @RealParts
 class InputLimitsTest {
 
     @Test
-    void aRoleThatOnlyWritesHasNoInbox(Stack stack) throws Exception {
+    void writerRoleHasNoInboxAccess(Stack stack) throws Exception {
         String role = stack.namespace() + "_web";
         stack.execute("CREATE ROLE " + role);
         String rights =
@@ -34,7 +34,7 @@ class InputLimitsTest {
     }
 
     @Test
-    void thatEverybodyMayWriteMessagesIsNoticedUntilItIsEnded(Stack stack) throws Exception {
+    void warnsAboutPublicEmitPrivilegeUntilRevoked(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
@@ -43,9 +43,9 @@ class InputLimitsTest {
         }
     }
 
-    /** What a capture could not hold in memory is refused in the transaction that writes it; what was there before is in nobody's way. */
+    /** A row too large for the engine's memory fails at insert. Existing rows are not affected. */
     @Test
-    void aRowThatNoCaptureCouldReadIsRefused(Stack stack) throws Exception {
+    void rejectsRowTooLargeToCapture(Stack stack) throws Exception {
         Database.migrate(stack);
         String large = "convert_to(repeat('x', 40000000), 'UTF8')";
         try (Connection connection = stack.connect()) {
@@ -57,7 +57,7 @@ class InputLimitsTest {
                         .as(insert)
                         .hasMessageContaining("row_size_check");
             }
-            // One that is larger than the limit of today can still be run.
+            // An existing command that exceeds the limit can still run.
             Jdbc.run(connection, """
                     INSERT INTO tailrace.internal_command (command_name) VALUES ('a');
                     DO $do$ BEGIN

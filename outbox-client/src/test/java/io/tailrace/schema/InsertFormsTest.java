@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** The statements of {@code docs/use/inserts.md}, run by a role of {@code --grant-insert-to}. */
+/** Tests the statements of {@code docs/use/inserts.md} with the privileges of {@code --grant-insert-to}. */
 @RealParts
 class InsertFormsTest {
 
@@ -54,7 +54,7 @@ class InsertFormsTest {
     }
 
     @Test
-    void theTablesTakeEveryFormThatReadsNothing(Stack stack) throws Exception {
+    void tablesAcceptInsertsThatReadNoColumns(Stack stack) throws Exception {
         try (Connection application = application(stack)) {
             for (String table : List.of("outbox", "internal_command")) {
                 insert(stack, application, table, "", WRITING);
@@ -88,7 +88,7 @@ class InsertFormsTest {
     }
 
     @Test
-    void theViewsReturnTheInsertedRowsAlsoAfterPartitioning(Stack stack) throws Exception {
+    void viewsReturnInsertedRowsBeforeAndAfterPartitioning(Stack stack) throws Exception {
         try (Connection application = application(stack);
                 Connection owner = stack.connect()) {
             for (String table : List.of("outbox", "internal_command")) {
@@ -125,7 +125,7 @@ class InsertFormsTest {
     }
 
     @Test
-    void theRoleNeitherReadsOtherRowsNorSetsTheStateOfACommand(Stack stack) throws Exception {
+    void writerCannotReadOtherRowsOrSetCommandState(Stack stack) throws Exception {
         try (Connection application = application(stack)) {
             stack.execute("INSERT INTO tailrace.internal_command (command_name, dedup_key) VALUES ('a', 'd')");
             assertThat(rows(application, "TABLE tailrace.internal_command_insert"))
@@ -162,7 +162,7 @@ class InsertFormsTest {
     }
 
     @Test
-    void theOptionalGrantsLetTheTablesReturnGeneratedValues(Stack stack) throws Exception {
+    void optionalGrantsAllowReturningGeneratedValues(Stack stack) throws Exception {
         try (Connection application = application(stack)) {
             for (String line : Files.readAllLines(Path.of("../docs/use/inserts.md"))) {
                 if (line.startsWith("GRANT ")) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class MigrateTest {
 
     @Test
-    void makesEverythingOnceAndSaysSo(Stack stack) throws Exception {
+    void createsSchemaOnceAndReportsEachStep(Stack stack) throws Exception {
         MigrationReport first = Database.migrate(stack);
         MigrationReport second = Database.migrate(stack);
 
@@ -79,7 +79,7 @@ class MigrateTest {
     }
 
     @Test
-    void aSlotThatNoStandbyKeepsIsNoticed(Stack stack) throws Exception {
+    void warnsAboutSlotWithoutFailover(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             assertThat(Schema.notices(connection, TableNames.DEFAULT)).isEmpty();
@@ -92,13 +92,13 @@ class MigrateTest {
         try (Connection connection = stack.connect()) {
             assertThat(Schema.notices(connection, TableNames.DEFAULT)).hasSize(standbysKeepSlots ? 1 : 0);
             assertThat(Schema.differences(connection, TableNames.DEFAULT))
-                    .as("it is no difference")
+                    .as("a warning is not a schema difference")
                     .isEmpty();
         }
     }
 
     @Test
-    void twoAtOnceMakeItOnce(Stack stack) throws Exception {
+    void concurrentMigrationsApplyChangesOnce(Stack stack) throws Exception {
         stack.database();
         CyclicBarrier together = new CyclicBarrier(2);
         ExecutorService threads = Executors.newFixedThreadPool(2);
@@ -121,37 +121,37 @@ class MigrateTest {
     }
 
     @Test
-    void goesOnWhereACrashEnded(Stack stack) throws Exception {
+    void adoptsSlotOfInterruptedMigration(Stack stack) throws Exception {
         Database.migrate(stack);
-        // As after a crash between slot and source row.
+        // Simulates a crash between creating the slot and writing the source row.
         stack.execute("DELETE FROM tailrace.source");
 
         assertThat(Database.migrate(stack).done().get(0)).startsWith("adopted slot");
     }
 
     @Test
-    void aSlotThatWasLostIsNotMadeAgain(Stack stack) throws Exception {
+    void doesNotRecreateDroppedSlot(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute(
                 "SELECT pg_drop_replication_slot('" + Database.ownership(stack).slot() + "')");
 
         assertThatThrownBy(() -> Database.migrate(stack))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("is gone: what was committed since it was last read is not in Kafka");
+                .hasMessageContaining("no longer exists: rows committed since it was last read are not in Kafka");
     }
 
     @Test
-    void rowsOlderThanTheSlotAreRefused(Stack stack) throws Exception {
+    void rejectsRowsOlderThanSlot(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute("DELETE FROM tailrace.source", "INSERT INTO tailrace.outbox (event_name) VALUES ('shop.opened')");
 
         assertThatThrownBy(() -> Database.migrate(stack))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("nobody captures them");
+                .hasMessageContaining("which cannot be captured");
     }
 
     @Test
-    void anotherOwnerIsRefused(Stack stack) throws Exception {
+    void rejectsDifferentOwner(Stack stack) throws Exception {
         Database.migrate(stack);
         Ownership owner = Database.ownership(stack);
         try (Connection connection = stack.connect()) {
@@ -168,14 +168,14 @@ class MigrateTest {
     }
 
     @Test
-    void aForeignTableIsNamedColumnByColumnAndLeftAlone(Stack stack) throws Exception {
+    void rejectsForeignTableAndListsItsDifferences(Stack stack) throws Exception {
         stack.execute(
                 "CREATE SCHEMA tailrace",
                 "CREATE TABLE tailrace.outbox (id bigint PRIMARY KEY, event_name varchar(40), payload jsonb, sent boolean NOT NULL)");
 
         assertThatThrownBy(() -> Database.migrate(stack))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("schema tailrace holds a table that Tailrace did not make (outbox)")
+                .hasMessageContaining("schema tailrace contains a table that Tailrace did not create (outbox)")
                 .hasMessageContaining("\"tailrace\".\"outbox\": column id is bigint, expected uuid")
                 .hasMessageContaining("default of column id is none, expected \"tailrace\".new_id()")
                 .hasMessageContaining("nullability of column event_name is NULL, expected NOT NULL")
@@ -192,26 +192,26 @@ class MigrateTest {
     }
 
     @Test
-    void aForeignTableOfTheSameShapeIsForeignToo(Stack stack) throws Exception {
+    void rejectsForeignTableWithIdenticalDefinition(Stack stack) throws Exception {
         Database.migrate(stack, TableNames.DEFAULT, Scope.INBOX);
         stack.execute("DELETE FROM tailrace.schema_version");
 
         assertThatThrownBy(() -> Database.migrate(stack, TableNames.DEFAULT, Scope.INBOX))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("did not make (delivery)");
+                .hasMessageContaining("did not create (delivery)");
     }
 
     @Test
-    void aVersionThatWasChangedIsRefused(Stack stack) throws Exception {
+    void rejectsChecksumMismatch(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute("UPDATE tailrace.schema_version SET checksum = 'x' WHERE description = 'tables'");
 
         assertThatThrownBy(() -> Database.migrate(stack))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("V001 tables was applied with another text");
+                .hasMessageContaining("V001 tables was applied with different content");
     }
 
-    /** Change and what must be said of it. */
+    /** Maps a schema change to the expected message. */
     private static final Map<String, String> DRIFTS = Map.ofEntries(
             entry("ALTER TABLE tailrace.outbox DROP COLUMN payload CASCADE", "column payload is absent, expected json"),
             entry(
@@ -259,7 +259,7 @@ class MigrateTest {
             entry("DROP PUBLICATION %p", "the publication is absent, expected present"));
 
     @Test
-    void everyDriftIsNamed(Stack stack) throws Exception {
+    void reportsEverySchemaDrift(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -278,7 +278,7 @@ class MigrateTest {
     }
 
     @Test
-    void aDriftIsRefused(Stack stack) throws Exception {
+    void migrationRejectsSchemaDrift(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute("ALTER TABLE tailrace.delivery SET UNLOGGED");
         assertThatThrownBy(() -> Database.migrate(stack)).isInstanceOf(StartRefused.class);
@@ -287,11 +287,11 @@ class MigrateTest {
                 "ALTER PUBLICATION " + Database.ownership(stack).publication() + " DROP TABLE tailrace.outbox");
         assertThatThrownBy(() -> Database.migrate(stack))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("rows committed meanwhile may not have been published");
+                .hasMessageContaining("rows committed since it was altered may not have been published");
     }
 
     @Test
-    void whatADatabaseHasBeyondThatIsLeftAlone(Stack stack) throws Exception {
+    void acceptsAdditionalObjects(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute(
                 "ALTER TABLE tailrace.outbox ADD COLUMN note text, ADD COLUMN n int NOT NULL DEFAULT 0",
@@ -304,7 +304,7 @@ class MigrateTest {
     }
 
     @Test
-    void rowLevelSecurityIsToldOf(Stack stack) throws Exception {
+    void warnsAboutRowLevelSecurity(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute("ALTER TABLE tailrace.internal_command ENABLE ROW LEVEL SECURITY");
 
@@ -315,7 +315,7 @@ class MigrateTest {
     }
 
     @Test
-    void aRoleThatLacksSomethingIsToldWhat(Stack stack) throws Exception {
+    void reportsMissingPrivileges(Stack stack) throws Exception {
         String role = stack.namespace() + "_weak";
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN",
@@ -334,7 +334,7 @@ class MigrateTest {
     }
 
     @Test
-    void aServerThatDoesNotWriteEnoughIsToldTheFix() throws Exception {
+    void reportsInsufficientWalLevelWithFix() throws Exception {
         try (EmbeddedPostgres server = EmbeddedPostgres.builder()
                         .setting("wal_level", "replica")
                         .start();
@@ -344,7 +344,7 @@ class MigrateTest {
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining(
                             "wal_level is replica; run ALTER SYSTEM SET wal_level = 'logical' and restart the server");
-            // A handler's own database is not captured and needs none of it.
+            // An inbox-only database is not captured, so it needs no logical decoding.
             assertThat(Schema.migrate(
                                     connection, TableNames.DEFAULT, Scope.INBOX, new Ownership("shop", "shop", "shop"))
                             .done())

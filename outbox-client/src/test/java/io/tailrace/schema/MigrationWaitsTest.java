@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A migration that gives up waiting names the session, whichever lock it waited for. */
+/** Tests that a migration's lock timeout names the blocking session, for each kind of lock. */
 @RealParts
 @Tag("ci")
 class MigrationWaitsTest {
@@ -26,7 +26,7 @@ class MigrationWaitsTest {
                 "LOCK tailrace.outbox IN SHARE MODE",
                 "SELECT pg_current_xact_id()"
             })
-    void aMigrationNamesTheSession(String blocking, Stack stack) throws Exception {
+    void migrationReportsBlockingSession(String blocking, Stack stack) throws Exception {
         Ownership owner = Database.ownership(stack);
         String script = Schema.script(TableNames.DEFAULT, Scope.ALL, owner);
         Database.runScript(
@@ -38,7 +38,7 @@ class MigrationWaitsTest {
     }
 
     @Test
-    void partitioningNamesTheSession(Stack stack) throws Exception {
+    void partitioningReportsBlockingSession(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             assertNamed(

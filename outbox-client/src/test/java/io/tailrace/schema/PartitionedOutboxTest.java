@@ -9,12 +9,12 @@ import java.sql.Connection;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** An outbox that is dropped by the partition. */
+/** Tests the conversion of the outbox to a partitioned table. */
 @RealParts
 class PartitionedOutboxTest {
 
     @Test
-    void aPartitionedOutboxIsAsGood(Stack stack) throws Exception {
+    void partitioningKeepsRowsAndGrantsAndPassesSchemaCheck(Stack stack) throws Exception {
         String role = stack.namespace() + "_app";
         stack.execute("CREATE ROLE " + role);
         try (Connection connection = stack.connect()) {
@@ -57,14 +57,14 @@ class PartitionedOutboxTest {
         }
     }
 
-    /** A row that is moved is published again: so nobody is to have a reason to move one. */
+    /** Moving a row to another partition would publish it again. */
     @Test
-    void aPartitionedOutboxTakesFurtherPartitionsWithoutMovingARow(Stack stack) throws Exception {
+    void addingPartitionRequiresNoRowMoves(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             Jdbc.run(
                     connection,
-                    // As after a migration of a table that has rows: the constraint was never checked on them.
+                    // Simulates an upgraded table, whose existing rows were not validated against the constraint.
                     """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check, ADD CONSTRAINT row_size_check CHECK (event_name <> '') NOT VALID;
                     INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')""");
@@ -80,9 +80,8 @@ class PartitionedOutboxTest {
         }
     }
 
-    /** As a deployment does it that begins with an empty database. */
     @Test
-    void anEmptyOutboxTakesAPartitionForAnyTime(Stack stack) throws Exception {
+    void emptyOutboxAcceptsPartitionForAnyRange(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack));
@@ -94,7 +93,7 @@ class PartitionedOutboxTest {
     }
 
     @Test
-    void anOutboxWithRowsOfALaterTimeIsItsDefaultPartition(Stack stack) throws Exception {
+    void outboxWithFutureRowsBecomesDefaultPartition(Stack stack) throws Exception {
         Database.migrate(stack);
         try (Connection connection = stack.connect()) {
             Jdbc.run(
@@ -111,7 +110,7 @@ class PartitionedOutboxTest {
                             connection, "SELECT id FROM tailrace.dated_event WHERE occurred_at = '1990-01-01'"))
                     .hasSize(1);
 
-            // The migration that adds a limit reads no partition.
+            // Adding the size limit does not scan the partitions.
             Jdbc.run(connection, """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;

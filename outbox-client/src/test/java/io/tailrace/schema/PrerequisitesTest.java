@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class PrerequisitesTest {
 
     @Test
-    void allProblemsOfAServerAreNamedAtOnce() {
+    void reportsAllServerProblemsTogether() {
         assertThat(new Prerequisites.Server(14, "14.2", "LATIN1", "replica", true).problems(Scope.ALL, Hosting.OTHER))
                 .hasSize(4)
                 .anySatisfy(problem ->
@@ -24,7 +24,7 @@ class PrerequisitesTest {
     }
 
     @Test
-    void aRoleIsToldWhatItLacks() {
+    void reportsMissingPrivileges() {
         assertThat(new Prerequisites.Role("a\"b", "shop", false, true, false).problems(Scope.ALL, TableNames.DEFAULT))
                 .containsExactly(
                         "role \"a\"\"b\" may not create schema and publication; run GRANT CREATE ON DATABASE \"shop\" TO \"a\"\"b\"",

@@ -7,7 +7,10 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
 
-/** COPY without a column list, ATTACH PARTITION and {@code INSERT ... SELECT *} depend on the columns and their order. */
+/**
+ * Tests that the captured tables keep their released columns and column order. COPY without a column list, ATTACH
+ * PARTITION and {@code INSERT ... SELECT *} depend on both.
+ */
 @RealParts
 class ReleasedColumnsTest {
     private static final String COLUMNS =
@@ -30,7 +33,7 @@ class ReleasedColumnsTest {
     }
 
     @Test
-    void insertTimesAreKeptForDatedEventsAndShownToReadersOfTheOutbox(Stack stack) throws Exception {
+    void insertTimesOfBackdatedEventsAreVisibleOnlyToOutboxReaders(Stack stack) throws Exception {
         Database.migrate(stack);
         String role = "dating_" + stack.namespace();
         stack.execute(

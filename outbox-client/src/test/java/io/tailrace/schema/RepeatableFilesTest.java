@@ -18,7 +18,7 @@ class RepeatableFilesTest {
     private static final List<String> REVISIONS = List.of("7e0c3bee3034");
 
     @Test
-    void aChangeRaisesTheRevision() {
+    void changedFileRequiresNewRevision() {
         String checksums = files(Migration.Kind.REPEATABLE).stream()
                 .map(Migration::checksum)
                 .collect(Collectors.joining());
@@ -36,7 +36,7 @@ class RepeatableFilesTest {
     }
 
     @Test
-    void changedFilesAreAppliedBesideWritersUnlessANewerBuildAppliedThem(Stack stack) throws Exception {
+    void reappliesChangedFilesDuringWritesUnlessNewerBuildAppliedThem(Stack stack) throws Exception {
         Database.migrate(stack);
         stack.execute(
                 "ALTER FUNCTION tailrace.cancel_command COST 7; ALTER FUNCTION tailrace.emit COST 7",
@@ -60,7 +60,7 @@ class RepeatableFilesTest {
     }
 
     @Test
-    void anApplicationsFunctionIsNotReplaced(Stack stack) throws Exception {
+    void doesNotReplaceApplicationFunction(Stack stack) throws Exception {
         stack.execute(
                 "CREATE SCHEMA tailrace; CREATE FUNCTION tailrace.new_id() RETURNS uuid RETURN gen_random_uuid()");
 

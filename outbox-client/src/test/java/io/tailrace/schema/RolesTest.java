@@ -14,13 +14,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tries each cell of the table in {@code docs/reference/roles.md}. */
+/** Verifies each cell of the privilege table in {@code docs/reference/roles.md}. */
 @RealParts
 class RolesTest {
 
     private static final String ID = "'0190b7a0-0000-7000-8000-000000000001'";
 
-    /** By the first cell of a line: statements that are all allowed or all refused. */
+    /** Maps the first cell of a table row to statements that are either all allowed or all denied. */
     private static final Map<String, List<String>> ACTIONS = Map.ofEntries(
             Map.entry(
                     "Publish events and change commands through `pg_logical_emit_message`, before the REVOKE",
@@ -81,7 +81,7 @@ class RolesTest {
                     List.of("SELECT pg_logical_emit_message(true, 'tailrace.control', 'x')")));
 
     @Test
-    void eachRoleCanDoWhatTheTableSays(Stack stack) throws Exception {
+    void privilegesMatchDocumentedTable(Stack stack) throws Exception {
         List<String[]> lines = Files.readAllLines(Path.of("../docs/reference/roles.md")).stream()
                 .filter(line -> line.startsWith("| "))
                 .skip(1)

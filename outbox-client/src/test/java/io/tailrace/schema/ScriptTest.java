@@ -17,7 +17,7 @@ class ScriptTest {
     private static final TableNames ODD = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang\"", "BEFEHLE ${x} 表");
 
     @Test
-    void theScriptMakesWhatMigrateMakes(Stack stack) throws Exception {
+    void scriptCreatesSameSchemaAsMigration(Stack stack) throws Exception {
         String script =
                 PersianLocale.during(() -> Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack)));
         Database.runScript(stack, script);
@@ -29,7 +29,7 @@ class ScriptTest {
     }
 
     @Test
-    void theInboxStandsAlone(Stack stack) throws Exception {
+    void inboxCanBeInstalledAlone(Stack stack) throws Exception {
         Database.runScript(stack, Schema.script(TableNames.DEFAULT, Scope.INBOX, Database.ownership(stack)));
 
         try (Connection connection = stack.connect()) {
@@ -44,7 +44,7 @@ class ScriptTest {
             assertThat(Database.rows(
                             connection, "SELECT FROM pg_replication_slots WHERE database = current_database()"))
                     .isEmpty();
-            // It can become a whole one later.
+            // An inbox-only schema can be extended to the full schema.
             assertThat(Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack))
                             .done())
                     .contains("applied V001 tables")
@@ -53,7 +53,7 @@ class ScriptTest {
     }
 
     @Test
-    void anyLegalNameWill(Stack stack) throws Exception {
+    void supportsSpecialCharactersInTableNames(Stack stack) throws Exception {
         Database.runScript(stack, Schema.script(ODD, Scope.ALL, Database.ownership(stack), List.of("postgres")));
 
         try (Connection connection = stack.connect()) {
@@ -73,7 +73,7 @@ class ScriptTest {
     }
 
     @Test
-    void aNameThatWouldEndAFunctionIsRefused() {
+    void rejectsNameContainingDollarQuote() {
         TableNames names = new TableNames("a$sql$b", "outbox", "internal_command");
         assertThatThrownBy(() -> Schema.script(names, Scope.ALL, new Ownership("shop", "shop", "shop")))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -11,13 +11,13 @@ import java.sql.Connection;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The files that say what is expected are what the migrations make; {@code -Dtailrace.shape.update} writes them anew. */
+/** Tests that the {@code shape_*.tsv} files match the migrated schema. {@code -Dtailrace.shape.update} regenerates them. */
 @RealParts
 class ShapeFilesTest {
 
     @ParameterizedTest
     @EnumSource
-    void theFileSaysWhatTheMigrationsMake(Scope scope, Stack stack) throws Exception {
+    void shapeFileMatchesMigratedSchema(Scope scope, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             Database.install(connection, scope);
             String made = Shape.read(connection, TableNames.DEFAULT).print();
@@ -25,7 +25,7 @@ class ShapeFilesTest {
                 Files.writeString(Path.of("src/main/resources/io/tailrace/schema", Shape.fileOf(scope)), made);
             }
             assertThat(made)
-                    .as("after a new migration run this test with -Dtailrace.shape.update and read the change")
+                    .as("after adding a migration, run this test with -Dtailrace.shape.update and review the diff")
                     .isEqualTo(Template.resource(Shape.fileOf(scope)));
         }
     }

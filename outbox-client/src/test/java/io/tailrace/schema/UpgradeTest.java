@@ -22,10 +22,10 @@ class UpgradeTest {
 
     private static final int RELEASED = 11;
 
-    /** @param version below 11, the release's migration was interrupted */
+    /** @param version the last applied version; below 11 simulates an interrupted migration */
     @ParameterizedTest
     @CsvSource({"INBOX, 11, false", "ALL, 11, false", "ALL, 11, true", "ALL, 4, false"})
-    void anUpgradedSchemaEqualsAFreshOne(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
+    void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = Database.ownership(stack);
         Template template = PartitionedOutbox.template(TableNames.DEFAULT, ownership);
         try (Connection connection = stack.connect()) {
@@ -53,7 +53,7 @@ class UpgradeTest {
     }
 
     @Test
-    void anUpgradeByAnAdministratorKeepsOwnersAndGrants(Stack stack) throws Exception {
+    void upgradeByAdministratorKeepsOwnersAndGrants(Stack stack) throws Exception {
         String owner = stack.namespace() + "_owner";
         String executor = stack.namespace() + "_executor";
         stack.execute(

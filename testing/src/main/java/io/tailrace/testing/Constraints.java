@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 
-/** What a commit would say, without one. */
+/** Checks deferred constraints without committing the transaction. */
 final class Constraints {
 
     private Constraints() {}
@@ -16,7 +16,7 @@ final class Constraints {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SET CONSTRAINTS ALL IMMEDIATE");
         }
-        // With it goes the mode: what was deferred is deferred again.
+        // The rollback restores the deferred mode.
         connection.rollback(before);
     }
 }

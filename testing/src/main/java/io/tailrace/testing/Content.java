@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what rows hold as handlers read it. */
+/** Deserializes the JSON payload and headers of a row, and reports failures as assertion errors. */
 final class Content {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -18,15 +18,15 @@ final class Content {
     private Content() {}
 
     static <T> T as(Class<T> type, ObjectMapper mapper, Optional<Bytes> payload, Named row) {
-        Bytes bytes = payload.orElseThrow(() -> new AssertionError("it has no payload: " + row));
+        Bytes bytes = payload.orElseThrow(() -> new AssertionError("the row has no payload: " + row));
         try {
             T value = mapper.readValue(bytes.array(), type);
             if (value == null) {
-                throw new AssertionError("its payload is null: " + row);
+                throw new AssertionError("the payload is JSON null: " + row);
             }
             return value;
         } catch (IOException other) {
-            throw new AssertionError("its payload cannot be read as " + type.getName() + ": " + row + ": "
+            throw new AssertionError("the payload cannot be read as " + type.getName() + ": " + row + ": "
                     + Payloads.describe(other, false));
         }
     }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What there is, in order: a list, and two short ways to say what a test expects. When that is not so, an {@link AssertionError} says what
- * there is instead. Immutable.
+ * An immutable list of events, commands or command runs, with assertions on its size. A failed assertion throws an
+ * {@link AssertionError} that lists all entries, including those that were filtered out.
  *
- * @param <R> rows, or runs of rows
+ * @param <R> the entry type
  */
 public final class Found<R extends Named> extends AbstractList<R> {
 
@@ -26,7 +26,7 @@ public final class Found<R extends Named> extends AbstractList<R> {
         this.all = List.copyOf(all);
     }
 
-    /** Those of this name, as it stands in the row. */
+    /** Returns the entries with exactly this name. */
     public Found<R> named(String name) {
         return new Found<>(
                 what + " named '" + name + "'",
@@ -35,9 +35,9 @@ public final class Found<R extends Named> extends AbstractList<R> {
     }
 
     /**
-     * The one that there is.
+     * Returns the only entry.
      *
-     * @throws AssertionError if there is none, or more than one
+     * @throws AssertionError unless there is exactly one entry
      */
     public R only() {
         if (rows.size() != 1) {
@@ -47,9 +47,9 @@ public final class Found<R extends Named> extends AbstractList<R> {
     }
 
     /**
-     * There is none.
+     * Asserts that the list is empty.
      *
-     * @throws AssertionError if there is one
+     * @throws AssertionError if there is an entry
      */
     public void none() {
         if (!rows.isEmpty()) {
@@ -61,7 +61,7 @@ public final class Found<R extends Named> extends AbstractList<R> {
     public R get(int index) {
         if (index < 0 || index >= rows.size()) {
             throw new IndexOutOfBoundsException(
-                    "there is no " + what + " at " + index + ", there " + count(rows.size()) + "." + listed());
+                    "there is no " + what + " at index " + index + ", there " + count(rows.size()) + "." + listed());
         }
         return rows.get(index);
     }
@@ -77,7 +77,7 @@ public final class Found<R extends Named> extends AbstractList<R> {
 
     private String listed() {
         return all.isEmpty()
-                ? " There is nothing else either."
-                : all.stream().map(row -> "\n  " + row).collect(Collectors.joining("", " All there are:", ""));
+                ? " There are no other entries."
+                : all.stream().map(row -> "\n  " + row).collect(Collectors.joining("", " All entries:", ""));
     }
 }

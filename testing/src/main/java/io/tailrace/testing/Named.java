@@ -1,8 +1,8 @@
 package io.tailrace.testing;
 
-/** A row, or a run of one, as the messages of {@link Found} list it: its text form has no payload. */
+/** An event, command or command run that {@link Found} can filter by name. Its {@code toString} omits the payload. */
 public interface Named {
 
-    /** Of the command or event. */
+    /** Returns the command or event name. */
     String name();
 }

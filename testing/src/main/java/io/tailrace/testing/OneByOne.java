@@ -31,16 +31,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one command after the other in the test's transaction. The clock of the functions cannot be set, so the row is moved to it instead: by as much as
- * the test's clock is ahead of the database, before its claim and back after its stamp. Nobody sees that: it is within the transaction, and
- * what the functions compute from their own time is moved with it.
+ * Runs commands sequentially in the test's transaction, at the time of the test clock.
+ *
+ * <p>The schema's functions have no clock setting, because one could corrupt production data. Instead, the row's due
+ * times are shifted by the test clock's offset before the claim, and shifted back after the stamp. This also shifts the
+ * retry time that the stamp computes. Other transactions never see the shift.
  */
 final class OneByOne {
 
-    /** Of a whole test: its transaction is that of all claims in it. */
+    /** Covers a whole test, because all its claims share one transaction. */
     private static final Duration LIMIT = Duration.ofHours(1);
 
-    /** In the middle: no jitter. */
+    /** The midpoint of the random range, which yields no jitter. */
     private static final double CHANCE = 0.5;
 
     private final Connection connection;
@@ -50,7 +52,7 @@ final class OneByOne {
     private final ExecutorConfig executor;
     private final TestClock clock;
 
-    /** Of rows that have none in the table, in the order in which they were seen to be due. */
+    /** Places assigned to rows that have none in the table, in the order in which the rows were found due. */
     private final Map<UUID, Place> places = new HashMap<>();
 
     private Verdict verdict = Verdict.RUN;
@@ -71,12 +73,11 @@ final class OneByOne {
         this.clock = clock;
     }
 
-    /** What the database said to the last claim. */
     Verdict verdict() {
         return verdict;
     }
 
-    /** Empty when it was not run: it is done, or another one of its key stands before it. */
+    /** Returns empty if the claim was refused, for example because the command is finished or its key is blocked. */
     Optional<Run> run(Rows.Due row, RunGuard guard) throws SQLException {
         if (row.at().equals(Instant.MAX)) {
             throw new IllegalStateException(
@@ -94,7 +95,7 @@ final class OneByOne {
         rows.move(connection, row.id(), ahead);
         // The test's transaction continues after the run, and may cancel or schedule the command.
         Rows.set(connection, "tailrace.running_command", "");
-        // Those of the claim and of the handler stand within it: they must not pile up in the transaction of a test.
+        // Also releases the nested savepoints of the claim and the handler, which would otherwise accumulate.
         connection.releaseSavepoint(whole);
         verdict = ran.claim().verdict();
         return verdict == Verdict.RUN ? Optional.of(result(row, ran)) : Optional.empty();
@@ -109,7 +110,7 @@ final class OneByOne {
 
     private SingleRun single(RunGuard guard) throws SQLException {
         String database = Objects.requireNonNullElse(connection.getCatalog(), "test");
-        // Only its name and its tables are asked for: the connection is there.
+        // Only the database and table names are used; no connection is opened.
         SourceConfig source = new SourceConfig("localhost", 5432, database, "test", Secret.of(""), "disable", tables);
         return new SingleRun(
                 new CommandTable(tables, LIMIT),
@@ -134,7 +135,7 @@ final class OneByOne {
         if (own != null) {
             return own;
         }
-        // Nobody else gives places here, so the table is asked once.
+        // No router assigns places during a test, so one query is enough.
         Place next = last == null ? rows.nextPlace(connection) : Place.unpacked(last.packed() + 1);
         last = next;
         places.put(row.id(), next);
@@ -164,7 +165,7 @@ final class OneByOne {
             case SNOOZED -> Run.Outcome.SNOOZED;
             case UNAVAILABLE -> Run.Outcome.UNAVAILABLE;
             case HELD, BEHIND, EARLY, SETTLED, REPEATED, ROW_GONE ->
-                throw new IllegalStateException("no run of a handler ends as " + outcome);
+                throw new IllegalStateException("unexpected outcome of a handler run: " + outcome);
         };
     }
 }

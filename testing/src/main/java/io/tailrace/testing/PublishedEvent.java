@@ -8,14 +8,14 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * An event as it stands in the outbox.
+ * An event read from the outbox table, for assertions in tests.
  *
- * @param id of the row
- * @param name as it was published
- * @param version if one was stated
+ * @param id the event's id
+ * @param name the name as published
+ * @param version empty unless it was set explicitly
  * @param key the ordering key
- * @param origin on whose behalf
- * @param content what it carries
+ * @param origin the tenant, user and trace context of the publisher
+ * @param content the payload and custom headers
  */
 public record PublishedEvent(
         UUID id,
@@ -26,12 +26,12 @@ public record PublishedEvent(
         ScheduledCommand.Carried content)
         implements Named {
 
-    /** Its payload, read from JSON as a handler would read it. */
+    /** Deserializes the JSON payload with the handlers' default mapper. */
     public <T> T payloadAs(Class<T> type) {
         return payloadAs(type, Payloads.DEFAULT);
     }
 
-    /** Its payload, read with the application's own mapper. */
+    /** Deserializes the JSON payload with the given mapper. */
     public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
         return Content.as(type, mapper, content.payload(), this);
     }

@@ -20,7 +20,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The statements of the kit over the tables; none of them ends a transaction. Immutable. */
+/** The SQL that {@link TailraceTesting} runs on the outbox and command tables. Never ends a transaction. Immutable. */
 final class Rows {
 
     private static final String CARRIED =
@@ -54,9 +54,9 @@ final class Rows {
     }
 
     /**
-     * A command that may be run.
+     * The fields needed to claim a command.
      *
-     * @param at since when, or from when on
+     * @param at the due time, which may be in the future
      */
     record Due(
             UUID id,
@@ -78,7 +78,7 @@ final class Rows {
         return list(connection, sql.formatted(CARRIED, names.qualified(names.outbox())), Rows::event);
     }
 
-    /** @param by an instant; null for now, by the clock of the database */
+    /** @param by the latest due time to include; null for the database's current time */
     List<Due> due(Connection connection, @Nullable Instant by) throws SQLException {
         String sql = DUE.formatted(DUE_COLUMNS, commands, names.qualified("pause"));
         return list(connection, sql, Rows::dueOf, by == null ? null : by.atOffset(ZoneOffset.UTC));
@@ -89,13 +89,13 @@ final class Rows {
         return list(connection, sql, Rows::dueOf, id).stream().findFirst();
     }
 
-    /** The first place after those of all rows. */
+    /** Returns the place after the highest one in the table. */
     Place nextPlace(Connection connection) throws SQLException {
         String sql = "SELECT coalesce(max(place) + 1, 0) FROM " + commands;
         return list(connection, sql, row -> Place.unpacked(row.getLong(1))).get(0);
     }
 
-    /** The real time of the database. */
+    /** Returns the database's real time, regardless of the test clock. */
     Instant now(Connection connection) throws SQLException {
         return list(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> instant(row, "now"))
                 .get(0);
@@ -107,7 +107,7 @@ final class Rows {
         list(connection, MOVE.formatted(commands), row -> true, micros, micros, id);
     }
 
-    /** When a waiting command is due again. */
+    /** Returns when a waiting command is due again. */
     Optional<Instant> again(Connection connection, UUID id) throws SQLException {
         String sql = "SELECT not_before FROM " + commands + " WHERE id = ? AND not_before IS NOT NULL";
         return list(connection, sql, row -> instant(row, "not_before"), id).stream()

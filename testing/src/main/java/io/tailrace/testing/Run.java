@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One run of one command.
+ * The result of running a command's handler once in a test.
  *
- * @param id of the command
- * @param name as it stands in the row
+ * @param id the command's id
+ * @param name the name as scheduled
  * @param key the ordering key
- * @param attempt 1 for the first
- * @param outcome what became of the command
- * @param error why it did not go well, for people: class and message
- * @param reason why it is dead
- * @param againAt when it is due again, if it waits
+ * @param attempt the attempt number, starting at 1
+ * @param outcome how the run ended
+ * @param error the error's class and message, if the run failed
+ * @param reason the dead letter reason, if the command is dead
+ * @param againAt the next due time, if the command is waiting
  */
 public record Run(
         UUID id,
@@ -28,17 +28,17 @@ public record Run(
         Optional<Instant> againAt)
         implements Named {
 
-    /** What became of a command. */
+    /** How the run of a command ended. */
     public enum Outcome {
-        /** Done: what its handler wrote is there. */
+        /** The handler succeeded, and its writes are kept. */
         COMPLETED,
-        /** An attempt was used, and it waits for the next one. */
+        /** The run counted as an attempt, and the command waits for a retry. */
         FAILED,
-        /** It is not tried again. */
+        /** The command became a dead letter and is not retried. */
         DEAD,
-        /** Put off by its handler. */
+        /** The handler postponed the command. */
         SNOOZED,
-        /** What it depends on is down; it waits, and no attempt was used. */
+        /** A dependency is unavailable. The command waits, and the run does not count as an attempt. */
         UNAVAILABLE
     }
 

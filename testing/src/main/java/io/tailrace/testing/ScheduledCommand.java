@@ -10,16 +10,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A command as it stands in its table.
+ * A command read from the command table, for assertions in tests.
  *
- * @param id of the row
- * @param name as it was scheduled
+ * @param id the command's id
+ * @param name the name as scheduled
  * @param key the ordering key
- * @param runAt not before; {@link Instant#MAX} for never
- * @param origin on whose behalf
- * @param dedupKey under which at most one is pending
- * @param state how far it came
- * @param content what it carries
+ * @param runAt the earliest time to run; {@link Instant#MAX} for never
+ * @param origin the tenant, user and trace context of the caller that scheduled it
+ * @param dedupKey the deduplication key
+ * @param state the execution state
+ * @param content the payload and custom headers
  */
 public record ScheduledCommand(
         UUID id,
@@ -33,34 +33,34 @@ public record ScheduledCommand(
         implements Named {
 
     /**
-     * How far a command came.
+     * The execution state of a command.
      *
      * @param status {@code PENDING}, {@code COMPLETED}, {@code DEAD} or {@code CANCELLED}
-     * @param attempts used
-     * @param lastError of its last failure
+     * @param attempts the number of attempts used
+     * @param lastError the error of the most recent failure
      */
     public record State(String status, int attempts, Optional<String> lastError) {}
 
     /**
-     * What a row carries.
+     * The payload and custom headers of an event or command.
      *
-     * @param payload its bytes
-     * @param contentType of the payload, if the row says one
-     * @param headers the row's own
+     * @param payload the raw bytes; empty if the row has no payload
+     * @param contentType empty unless it was set explicitly
+     * @param headers the custom headers
      */
     public record Carried(Optional<Bytes> payload, Optional<String> contentType, Map<String, String> headers) {}
 
-    /** {@code PENDING}, {@code COMPLETED}, {@code DEAD} or {@code CANCELLED}. */
+    /** Returns {@code PENDING}, {@code COMPLETED}, {@code DEAD} or {@code CANCELLED}. */
     public String status() {
         return state.status();
     }
 
-    /** Its payload, read from JSON as a handler would read it. Upcasters are not asked. */
+    /** Deserializes the JSON payload with the handlers' default mapper. Upcasters are not applied. */
     public <T> T payloadAs(Class<T> type) {
         return payloadAs(type, Payloads.DEFAULT);
     }
 
-    /** Its payload, read with the application's own mapper. */
+    /** Deserializes the JSON payload with the given mapper. */
     public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
         return Content.as(type, mapper, content.payload(), this);
     }

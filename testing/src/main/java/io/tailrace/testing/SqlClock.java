@@ -6,10 +6,12 @@ import java.sql.Statement;
 import java.time.Duration;
 
 /**
- * Lets {@code now()} and {@code clock_timestamp()} of a session tell another time, without anything that a production database has: two functions
- * of those names in a schema of the test's own, which stands before {@code pg_catalog} in the search path for as long as a handler runs. Delays that
- * the client schedules are counted from {@code clock_timestamp()}, so they follow. Defaults of columns, {@code CURRENT_TIMESTAMP} and
- * functions with a search path of their own keep the true time.
+ * Makes the SQL functions {@code now()} and {@code clock_timestamp()} return the test clock's time.
+ *
+ * <p>Functions of the same names are created in a test schema, which precedes {@code pg_catalog} in the search path
+ * while a handler runs. The production schema is unchanged. The client measures delays from {@code clock_timestamp()},
+ * so they follow the test clock. Column defaults, {@code CURRENT_TIMESTAMP} and functions with their own search path
+ * use the real time.
  */
 final class SqlClock {
 
@@ -33,7 +35,7 @@ final class SqlClock {
                 + " AS $$ SELECT pg_catalog." + real + "() + current_setting('" + AHEAD + "')::interval $$";
     }
 
-    /** Makes the functions, where they are not yet. */
+    /** Creates the functions if they do not exist. */
     static void install(Connection connection) throws SQLException {
         String exists = "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL";
         if (!Rows.list(connection, exists, row -> row.getBoolean(1)).get(0)) {
@@ -43,12 +45,11 @@ final class SqlClock {
         }
     }
 
-    /** What is done meanwhile. */
     interface Work<T, E extends Exception> {
         T run() throws E;
     }
 
-    /** The session is so far ahead while this is done. */
+    /** Runs the work with the session's time shifted forward by the given duration. */
     static <T, E extends Exception> T during(Connection connection, Duration ahead, Work<T, E> work)
             throws E, SQLException {
         String before = Rows.list(connection, "SHOW search_path", row -> row.getString(1))
@@ -62,7 +63,7 @@ final class SqlClock {
             try {
                 Rows.set(connection, "search_path", before);
             } catch (SQLException gone) {
-                // A transaction that is of no more use takes the setting with it.
+                // The transaction is aborted, and its rollback resets the search path.
                 thrown.addSuppressed(gone);
             }
             throw thrown;

@@ -21,18 +21,19 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Tests what an application schedules and publishes, and its handlers, over one connection to a database with the tables of Tailrace. No
- * Kafka, no threads that stay behind, and no test framework is needed: what is expected and not so is an {@link AssertionError}.
+ * Lets application tests inspect published events and scheduled commands, and run command handlers, without Kafka. It
+ * needs one connection to a migrated database and leaves no threads running. Failed assertions throw {@link
+ * AssertionError}, so any test framework works.
  *
- * <p>The connection is the test's. Nothing here opens, commits, rolls back or closes one; commands run in its transaction, one after the other,
- * each in a savepoint, so that a test that rolls back at its end leaves nothing. Rows are claimed and stamped by the functions of the
- * schema, and what becomes of a run is decided as by an executor, but for chance: a wait after a failure is the policy's without jitter.
+ * <p>This class never opens, commits, rolls back or closes the connection. Commands run sequentially in the test's
+ * transaction, each in a savepoint, so a final rollback undoes everything. Runs use the same SQL functions and rules as
+ * an executor, except that retry delays have no jitter.
  *
  * <p>Not thread-safe.
  */
 public final class TailraceTesting {
 
-    /** A handler that schedules its own successor to run at once would be drained for ever. */
+    /** Stops {@link #drain} when a handler keeps scheduling commands that are due immediately. */
     private static final int MOST_ROUNDS = 1_000;
 
     private final Connection connection;
@@ -52,58 +53,64 @@ public final class TailraceTesting {
         this.oneByOne = new OneByOne(connection, rows, handlers, builder.tables, builder.executor, clock);
     }
 
-    /** With tables of the usual names, and without handlers: for what was scheduled and published. */
+    /** Creates an instance with the default table names and no handlers, for inspecting events and commands. */
     public static TailraceTesting on(Connection connection) {
         return builder(connection).build();
     }
 
-    /** With tables of the usual names, and these handlers. */
+    /** Creates an instance with the default table names and the given handlers. */
     public static TailraceTesting on(Connection connection, Handlers handlers) {
         return builder(connection).handlers(handlers).build();
     }
 
-    /** To say more. */
+    /** Returns a builder for an instance with custom settings. */
     public static Builder builder(Connection connection) {
         return new Builder(connection);
     }
 
     /**
-     * Makes what {@link #setClock} needs in a database, a schema {@code tailrace_testing} with functions. It is made when it is first needed, too,
-     * in the transaction of the test: tests that run at the same time on one database would then wait for each other, and want it made, and
-     * committed, before.
+     * Creates the schema {@code tailrace_testing} with the functions that {@link #setClock} needs.
+     *
+     * <p>Otherwise the schema is created on first use, in the test's transaction, which blocks parallel tests on the
+     * same database. Call this method and commit before starting such tests.
      */
     public static void install(Connection connection) throws SQLException {
         SqlClock.install(connection);
     }
 
-    /** The commands that this connection sees, in the order in which they were inserted. */
+    /** Returns the commands visible to this connection, in insertion order. */
     public Found<ScheduledCommand> scheduled() throws SQLException {
         return new Found<>("command scheduled", rows.commands(connection));
     }
 
-    /** Those of a name. */
+    /** Returns the scheduled commands with the given name. */
     public Found<ScheduledCommand> scheduled(String name) throws SQLException {
         return scheduled().named(name);
     }
 
-    /** The events in the outbox that this connection sees, in the order in which they were inserted. Those that are messages nobody can see. */
+    /**
+     * Returns the outbox rows visible to this connection, in insertion order. Events sent as WAL messages are not
+     * included.
+     */
     public Found<PublishedEvent> published() throws SQLException {
         return new Found<>("event published", rows.events(connection));
     }
 
-    /** Those of a name. */
+    /** Returns the published events with the given name. */
     public Found<PublishedEvent> published(String name) throws SQLException {
         return published().named(name);
     }
 
     /**
-     * Runs every command that is due at the clock's time and has a handler here, until none is, also those that handlers schedule meanwhile.
-     * In the order in which they became due; those of a key one after the other, and not behind one that waits. Commands without a handler here
-     * are left alone, and so are those whose name is held.
+     * Runs due commands until none is left, including commands that the handlers schedule.
+     *
+     * <p>Commands run in order of due time, by the test clock. A command that waits for a retry blocks later commands
+     * of its key. Commands that are paused or have no handler stay pending, so that the test can inspect them.
      *
      * @return the runs, in order
-     * @throws IllegalStateException if the connection is in autocommit mode, or there is no end to it
-     * @throws SQLException if the transaction is of no more use
+     * @throws IllegalStateException if the connection is in autocommit mode, or commands are still due after 1,000
+     *     rounds
+     * @throws SQLException if the transaction is no longer usable
      */
     public Found<Run> drain() throws SQLException {
         requireTransaction();
@@ -113,7 +120,8 @@ public final class TailraceTesting {
             for (int rounds = 0; all.size() > before; rounds++) {
                 if (rounds == MOST_ROUNDS) {
                     throw new IllegalStateException(
-                            "after %d rounds, each of what the one before has left or scheduled, there is still something due; the last run was: %s"
+                            ("commands are still due after %d rounds; check for a handler that keeps scheduling commands without a "
+                                            + "delay. Last run: %s")
                                     .formatted(MOST_ROUNDS, all.get(all.size() - 1)));
                 }
                 before = all.size();
@@ -128,9 +136,9 @@ public final class TailraceTesting {
     }
 
     /**
-     * Schedules a command and runs it, whether it is due or not.
+     * Schedules a command and runs it, even if it is not due.
      *
-     * @throws IllegalStateException as {@link #run(UUID)}
+     * @throws IllegalStateException see {@link #run(UUID)}
      */
     public Run run(Command command) throws SQLException {
         requireTransaction();
@@ -144,17 +152,18 @@ public final class TailraceTesting {
     }
 
     /**
-     * Runs one command, whether it is due or not.
+     * Runs one command, even if it is not due.
      *
-     * @throws IllegalStateException if it cannot be run: there is none, it is done, no handler here answers to it, one of its key stands before it
+     * @throws IllegalStateException if the command does not exist, is finished, has no handler, or waits behind another
+     *     command of its key
      */
     public Run run(UUID id) throws SQLException {
         requireTransaction();
         Rows.Due row =
                 rows.one(connection, id).orElseThrow(() -> new IllegalStateException("there is no command " + id));
         if (handlers.find(row.name()).isEmpty()) {
-            throw new IllegalStateException("no handler here answers to '%s', those there are answer to %s"
-                    .formatted(row.name(), handlers.names()));
+            throw new IllegalStateException(
+                    "no handler is registered for '%s'; registered names: %s".formatted(row.name(), handlers.names()));
         }
         try (RunGuard guard = new RunGuard()) {
             return oneByOne.run(row, guard)
@@ -163,30 +172,32 @@ public final class TailraceTesting {
         }
     }
 
-    /** For the code under test: the time of this machine until it is set, and then the one that was set. */
+    /** Returns the clock to pass to the code under test. It follows the system clock until it is set. */
     public Clock clock() {
         return clock;
     }
 
     /**
-     * Sets the clock, forwards or back; from now on it stands still. What is due is judged by it, retries wait from it on, and SQL of handlers
-     * that asks for {@code now()} or {@code clock_timestamp()} is told it, so that delays are counted from it. Within a handler an
-     * unqualified {@code CREATE} would go into the schema {@code tailrace_testing}.
+     * Freezes the clock at the given instant, which may be in the past.
+     *
+     * <p>The clock determines which commands are due and when retry delays start. In handlers, the SQL functions {@code
+     * now()} and {@code clock_timestamp()} follow it, and so do scheduled delays. As a side effect, an unqualified
+     * {@code CREATE} in a handler uses the schema {@code tailrace_testing}.
      */
     public void setClock(Instant instant) throws SQLException {
         SqlClock.install(connection);
         clock.set(instant);
     }
 
-    /** Lets time pass. A clock that was not set yet is set from the time of the database on. */
+    /** Advances and freezes the clock. A clock that was never set starts from the database's current time. */
     public void advance(Duration time) throws SQLException {
         Instant setting = clock.setting();
         setClock((setting == null ? rows.now(connection) : setting).plus(time));
     }
 
     /**
-     * Does something of the application's at the clock's time, as a handler would: {@code now()} and delays that are scheduled are of that time. What
-     * is scheduled otherwise, with a delay or to run at once, is of the true time.
+     * Runs application code with SQL {@code now()} and scheduled delays following the test clock. Outside this method
+     * and handlers, commands are scheduled relative to the real time.
      */
     public <T> T atClock(Work<T> work) throws Exception {
         Instant setting = clock.setting();
@@ -198,25 +209,25 @@ public final class TailraceTesting {
     }
 
     /**
-     * Something of the application's.
+     * Application code for {@link TailraceTesting#atClock} to run.
      *
-     * @param <T> what comes of it
+     * @param <T> the result type
      */
     @FunctionalInterface
     public interface Work<T> {
 
-        /** Does it over the connection of the test. */
+        /** Runs the code on the test's connection. */
         T over(Connection connection) throws Exception;
     }
 
     private void requireTransaction() throws SQLException {
         if (connection.getAutoCommit()) {
             throw new IllegalStateException(
-                    "the connection is in autocommit mode, and a command runs in a transaction; call setAutoCommit(false) first");
+                    "the connection is in autocommit mode, but commands must run in a transaction; call setAutoCommit(false) first");
         }
     }
 
-    /** Not thread-safe. */
+    /** Configures a {@link TailraceTesting}. Not thread-safe. */
     public static final class Builder {
 
         private final Connection connection;
@@ -235,31 +246,31 @@ public final class TailraceTesting {
             this.connection = Objects.requireNonNull(connection, "connection");
         }
 
-        /** Where the tables stand, if not under the usual names. */
+        /** Sets the schema and table names. Defaults to {@link TableNames#DEFAULT}. */
         public Builder tables(TableNames names) {
             this.tables = names;
             return this;
         }
 
-        /** What runs, interceptors and upcasters among it. */
+        /** Sets the handlers, including their interceptors and upcasters. */
         public Builder handlers(Handlers all) {
             this.handlers = all;
             return this;
         }
 
-        /** On whose behalf {@link TailraceTesting#run(Command)} schedules. */
+        /** Sets the origin of commands that {@link TailraceTesting#run(Command)} schedules. */
         public Builder origin(OriginProvider provider) {
             this.origin = provider;
             return this;
         }
 
-        /** Retry policies and the handler timeout of the application; else those of an executor to which nothing is said. */
+        /** Sets the retry policies and the handler timeout. The defaults are the same as an executor's. */
         public Builder executor(ExecutorConfig config) {
             this.executor = config;
             return this;
         }
 
-        /** The kit. */
+        /** Creates the instance. */
         public TailraceTesting build() {
             return new TailraceTesting(this);
         }

@@ -6,13 +6,13 @@ import java.time.InstantSource;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 
-/** That of the machine until it is set; then it stands still. Thread-safe. */
+/** A clock that follows the system clock until a test freezes it at an instant. Thread-safe. */
 final class TestClock extends Clock {
 
     private final Clock real = Clock.systemUTC();
     private volatile @Nullable Instant setting;
 
-    /** Null until it is set. */
+    /** Returns null until the clock is set. */
     @Nullable
     Instant setting() {
         return setting;

@@ -1,7 +1,7 @@
 /**
- * For the tests of an application: what its transactions have scheduled and published, and its handlers run over one connection of the
- * test, at the time of a clock that the test sets. Rows are claimed and stamped by the functions of the schema and by the rules of the
- * executor; what is left out is the way there: no Kafka, no router, no workers.
+ * Test support for applications: inspects published events and scheduled commands, and runs handlers on the test's
+ * connection with a controllable clock. It uses the real SQL functions and executor rules, without Kafka, router or
+ * worker threads.
  */
 @NullMarked
 package io.tailrace.testing;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The kit as an application's test would use it, on a real database. */
+/** Uses {@link TailraceTesting} as an application's tests would, on a real database. */
 @RealParts
 class TailraceTestingTest {
 
@@ -67,7 +67,7 @@ class TailraceTestingTest {
     }
 
     @Test
-    void whatATransactionHasScheduledAndPublishedIsThereToBeAsserted() throws Exception {
+    void listsUncommittedCommandsAndEvents() throws Exception {
         CLIENT.commands()
                 .schedule(
                         connection,
@@ -99,12 +99,12 @@ class TailraceTestingTest {
     }
 
     @Test
-    void whatIsNotThereIsAnsweredWithWhatIs() throws Exception {
+    void failedAssertionListsExistingRows() throws Exception {
         TailraceTesting tailrace = TailraceTesting.on(connection);
         assertThatThrownBy(() -> tailrace.published("sales.ordered").only())
                 .isInstanceOf(AssertionError.class)
                 .hasMessage(
-                        "expected one event published named 'sales.ordered', there is none. There is nothing else either.");
+                        "expected one event published named 'sales.ordered', there is none. There are no other entries.");
 
         UUID id = CLIENT.commands()
                 .schedule(
@@ -113,9 +113,8 @@ class TailraceTestingTest {
                         Instant.parse("2030-01-01T00:00:00Z"));
         assertThatThrownBy(() -> tailrace.scheduled("billing.charge-card").only())
                 .isInstanceOf(AssertionError.class)
-                .hasMessage(
-                        "expected one command scheduled named 'billing.charge-card', there is none. All there are:\n"
-                                + "  billing.charge PENDING key=k runAt=2030-01-01T00:00:00Z id=" + id);
+                .hasMessage("expected one command scheduled named 'billing.charge-card', there is none. All entries:\n"
+                        + "  billing.charge PENDING key=k runAt=2030-01-01T00:00:00Z id=" + id);
         assertThatThrownBy(() -> tailrace.scheduled("billing.charge").none())
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("expected no command scheduled named 'billing.charge', there is one");
@@ -128,7 +127,7 @@ class TailraceTestingTest {
     }
 
     @Test
-    void whatIsDueRunsInOrderAndTheTestTakesItAllBack(Stack stack) throws Exception {
+    void drainsDueCommandsInOrderAndRollbackUndoesThem(Stack stack) throws Exception {
         List<String> order = new ArrayList<>();
         CommandHandler step = handler("step", command -> {
             order.add(command.orderingKey().orElse("")
@@ -158,7 +157,7 @@ class TailraceTestingTest {
                 .extracting(ScheduledCommand::status)
                 .containsExactly("COMPLETED", "PENDING", "COMPLETED", "COMPLETED", "COMPLETED");
         assertThat(tailrace.scheduled("other").only().status())
-                .as("has no handler here")
+                .as("a command without a handler stays pending")
                 .isEqualTo("PENDING");
         assertThat(tailrace.drain()).isEmpty();
 
@@ -168,7 +167,7 @@ class TailraceTestingTest {
     }
 
     @Test
-    void timePassesAsTheTestSays() throws Exception {
+    void clockControlsDueTimesAndSqlTime() throws Exception {
         List<Instant> sql = new ArrayList<>();
         TailraceTesting[] kit = new TailraceTesting[1];
         CommandHandler tick = handler("tick", command -> {
@@ -194,22 +193,24 @@ class TailraceTestingTest {
 
         ScheduledCommand next = tailrace.scheduled("tick").get(1);
         assertThat(Duration.between(midnight.plus(Duration.ofHours(1)), next.runAt()))
-                .as("a delay counts from the clock")
+                .as("a delay starts at the test clock's time")
                 .isBetween(Duration.ZERO, Duration.ofSeconds(5));
         assertThat(tailrace.scheduled("report").only().runAt()).isEqualTo(midnight.plus(Duration.ofDays(1)));
         assertThat(Duration.between(midnight, sql.get(0)))
-                .as("SQL is told it")
+                .as("now() in a handler follows the test clock")
                 .isBetween(Duration.ofSeconds(-5), Duration.ofSeconds(5));
         assertThat(tailrace.scheduled("tick").get(0).runAt())
-                .as("as it was scheduled")
+                .as("run_at is unchanged by the run")
                 .isEqualTo(midnight);
-        assertThat(now(connection)).as("the test's own").isBefore("2031-01-01T00:00:00Z");
+        assertThat(now(connection))
+                .as("now() outside a handler is the real time")
+                .isBefore("2031-01-01T00:00:00Z");
 
         assertThat(tailrace.drain()).as("its successor is not due").isEmpty();
         tailrace.advance(Duration.ofHours(1).plusSeconds(5));
         assertThat(tailrace.drain()).hasSize(1);
 
-        // And back: what is scheduled by the true time lies ahead then.
+        // With the clock in the past, a command scheduled at the real time is not yet due.
         tailrace.setClock(Instant.parse("2001-01-01T00:00:00Z"));
         CLIENT.commands().schedule(connection, job("tick", null, 0));
         assertThat(tailrace.drain()).isEmpty();
@@ -218,13 +219,13 @@ class TailraceTestingTest {
                     throw new IllegalStateException("mine");
                 }))
                 .hasMessage("mine");
-        assertThat(now(connection)).as("the true time again").isAfter("2026-01-01T00:00:00Z");
+        assertThat(now(connection)).as("the real time is restored").isAfter("2026-01-01T00:00:00Z");
         tailrace.advance(Duration.ofSeconds(5));
         assertThat(tailrace.drain().only().id()).isEqualTo(id);
     }
 
     @Test
-    void whatDoesNotGoWellWaitsAndWhatIsBehindItToo() throws Exception {
+    void failedCommandWaitsForRetryAndBlocksItsKey() throws Exception {
         List<String> order = new ArrayList<>();
         CommandHandler step = handler("step", command -> {
             int n = command.payloadAs(Job.class).n();
@@ -248,11 +249,11 @@ class TailraceTestingTest {
         assertThat(first.get(0).outcome()).isEqualTo(Run.Outcome.FAILED);
         assertThat(first.get(0).error()).contains("java.lang.IllegalStateException: not yet");
         assertThat(first.get(0).againAt().orElseThrow())
-                .as("the policy's wait, without jitter")
+                .as("the retry delay has no jitter")
                 .isBetween("2031-01-01T00:00:10Z", "2031-01-01T00:00:12Z");
         assertThat(first.get(2).outcome()).isEqualTo(Run.Outcome.DEAD);
         assertThat(first.get(2).reason()).contains(Reason.REJECTED);
-        assertThat(count("done")).as("what failed is taken back").isEqualTo(1);
+        assertThat(count("done")).as("writes of failed runs are rolled back").isEqualTo(1);
         assertThat(tailrace.drain()).isEmpty();
 
         tailrace.advance(Duration.ofSeconds(13));
@@ -266,7 +267,7 @@ class TailraceTestingTest {
     }
 
     @Test
-    void theOtherResultsAreThoseOfAnExecutor() throws Exception {
+    void outcomesMatchThoseOfExecutor() throws Exception {
         TailraceTesting[] kit = new TailraceTesting[1];
         Handlers handlers = Handlers.of(
                 handler(
@@ -319,7 +320,7 @@ class TailraceTestingTest {
     }
 
     @Test
-    void aMistakeOfTheTestSaysWhatItIs() throws Exception {
+    void misuseFailsWithExplanation() throws Exception {
         CommandHandler again = handler("again", command -> {
             command.commands().schedule(command.connection(), Command.of("again"));
             return Result.success();
@@ -327,7 +328,7 @@ class TailraceTestingTest {
         TailraceTesting tailrace = TailraceTesting.on(connection, Handlers.of(again));
         assertThatThrownBy(() -> tailrace.run(Command.of("agian")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("no handler here answers to 'agian'")
+                .hasMessageContaining("no handler is registered for 'agian'")
                 .hasMessageContaining("[again]");
         UUID done = tailrace.run(Command.of("again")).id();
         assertThatThrownBy(() -> tailrace.run(done)).hasMessageContaining("cannot be run: SETTLED");
