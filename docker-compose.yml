@@ -1,8 +1,8 @@
-# PostgreSQL, Kafka, the parts of Tailrace and Prometheus on one machine, to try them together.
+# Runs PostgreSQL, Kafka, Tailrace and Prometheus on one machine, for evaluation.
 #
 #   docker compose up --build
 #
-# One broker and one database: nothing here survives the loss of a disk. The passwords are for this stack only.
+# Nothing is replicated, so a disk failure loses data. Do not reuse these passwords.
 name: tailrace
 
 services:
@@ -10,14 +10,14 @@ services:
     image: postgres:18
     command:
       - postgres
-      # What a logical slot needs.
+      # Required for logical replication slots.
       - -c
       - wal_level=logical
-      # Bounds the disk when the engine is away. A slot that falls further behind is lost, and the engine refuses to go on:
-      # alert long before.
+      # Limits retained WAL while the engine is down. Beyond this limit the slot is invalidated and the engine
+      # refuses to continue, so alert well before it.
       - -c
       - max_slot_wal_keep_size=8GB
-      # A vanished worker must not hold its row for the two hours of the system's default.
+      # Releases the row locks of an unreachable worker sooner than the system default of two hours.
       - -c
       - tcp_keepalives_idle=10
       - -c
@@ -31,7 +31,7 @@ services:
     ports:
       - "127.0.0.1:5432:5432"
     volumes:
-      # Since 18 the image keeps its data one level below this directory.
+      # Since version 18, the image stores its data in a subdirectory of this path.
       - postgres-data:/var/lib/postgresql
     healthcheck:
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=tailrace", "--dbname=shop"]
@@ -48,13 +48,13 @@ services:
       KAFKA_PROCESS_ROLES: broker,controller
       KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka:29093
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-      # Inside the network as kafka:19092, from the host as localhost:9092.
+      # Containers connect to kafka:19092, and the host to localhost:9092.
       KAFKA_LISTENERS: CONTROLLER://:29093,INSIDE://:19092,OUTSIDE://:9092
       KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka:19092,OUTSIDE://localhost:9092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: CONTROLLER:PLAINTEXT,INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: INSIDE
       KAFKA_LOG_DIRS: /var/lib/kafka/data
-      # Tailrace creates its topics with the settings they need; a topic made by accident would have others.
+      # Tailrace creates its own topics. Auto-created topics would have the wrong settings.
       KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "1"
       KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: "1"
@@ -73,7 +73,7 @@ services:
       retries: 24
     stop_grace_period: 30s
 
-  # Makes schema, publication, slot and the row that names their owner, then ends.
+  # Creates the schema, publication, slot and source row, then exits.
   migrate:
     image: tailrace:0.1.0
     build: .
@@ -112,8 +112,8 @@ services:
     command: ["run", "router", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
       TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
-      # Static membership: this name and the state volume below belong together and stay the same over restarts. A second router
-      # is a second service with a name and a volume of its own.
+      # Static group membership: keep this id and the state volume together across restarts.
+      # To add a router, add a service with its own id and volume.
       TAILRACE_INSTANCE_ID: router-1
       JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
@@ -136,7 +136,7 @@ services:
       JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
-      # Jars with command handlers. Without any, commands wait: nothing is lost and nothing fails.
+      # Jars with command handlers. Commands wait until their handler is deployed.
       - ./deploy/handlers:/opt/tailrace/handlers:ro
     depends_on:
       kafka:
@@ -144,7 +144,7 @@ services:
       migrate:
         condition: service_completed_successfully
     restart: unless-stopped
-    # Longer than executor.stop-timeout and 7 s more: what still runs then is cut short and runs again, without having used an attempt.
+    # Must exceed executor.stop-timeout plus 7 s. Interrupted handlers run again without using an attempt.
     stop_grace_period: 30s
 
   prometheus:

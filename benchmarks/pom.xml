@@ -12,7 +12,7 @@
 
   <artifactId>benchmarks</artifactId>
   <name>Tailrace :: benchmarks</name>
-  <description>Side-by-side runs against what a user would pick instead, and against what the ground allows at most.</description>
+  <description>Benchmarks that compare Tailrace with alternative tools and with the limits of PostgreSQL and Kafka.</description>
 
   <dependencies>
     <dependency>
@@ -39,7 +39,7 @@
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
-    <!-- The peer: Debezium as Debezium Server runs it. -->
+    <!-- For the capture comparison: Debezium, run as in Debezium Server. -->
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-api</artifactId>
@@ -54,7 +54,7 @@
       <artifactId>debezium-connector-postgres</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- The peer of commands, and the pool that its guide advises. -->
+    <!-- For the command comparison: db-scheduler and the connection pool that its guide recommends. -->
     <dependency>
       <groupId>com.github.kagkarlsson</groupId>
       <artifactId>db-scheduler</artifactId>
@@ -100,20 +100,20 @@
 
   <build>
     <resources>
-      <!-- Tells the report which versions it speaks of. -->
+      <!-- Fills in the library versions that the report prints. -->
       <resource>
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
       </resource>
     </resources>
     <plugins>
-      <!-- target/benchmarks/lib is what runs: this jar and all it needs, on one class path. -->
+      <!-- Assembles the runtime class path in target/benchmarks/lib: this jar and its dependencies. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Or a jar of yesterday's version would stay beside today's. -->
+            <!-- Removes outdated jars of earlier builds. -->
             <id>empty-lib</id>
             <phase>prepare-package</phase>
             <goals>

@@ -12,7 +12,7 @@
 
   <artifactId>broker</artifactId>
   <name>Tailrace :: broker</name>
-  <description>What every part that speaks to Kafka shares.</description>
+  <description>Kafka client utilities shared by the engine, router, executor and operations.</description>
 
   <dependencies>
     <dependency>

@@ -12,7 +12,10 @@
 
   <artifactId>cdc-engine</artifactId>
   <name>Tailrace :: cdc-engine</name>
-  <description>From the write-ahead log to the raw topics, each batch in one Kafka transaction with its position.</description>
+  <description>
+    Copies rows from the PostgreSQL WAL to the raw topics. Each batch commits in one Kafka transaction with its WAL
+    position.
+  </description>
 
   <properties>
     <test.forks>2</test.forks>

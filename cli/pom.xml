@@ -12,7 +12,7 @@
 
   <artifactId>cli</artifactId>
   <name>Tailrace :: cli</name>
-  <description>The `tailrace` command: one class per verb, and the one place where all parts meet.</description>
+  <description>The `tailrace` command, which runs the engine, router and executor and provides the operator tools.</description>
 
   <properties>
     <test.forks>2</test.forks>
@@ -113,13 +113,13 @@
 
   <build>
     <plugins>
-      <!-- target/tailrace/lib is what runs: this jar and all it needs, on one class path. -->
+      <!-- Assembles the runtime class path in target/tailrace/lib: this jar and its dependencies. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Or a jar of yesterday's version would stay beside today's. -->
+            <!-- Removes outdated jars of earlier builds. -->
             <id>empty-lib</id>
             <phase>prepare-package</phase>
             <goals>
@@ -143,7 +143,7 @@
           <outputDirectory>${project.build.directory}/tailrace/lib</outputDirectory>
           <archive>
             <manifest>
-              <!-- What the verb for the version says. -->
+              <!-- The command line reads its version from the manifest. -->
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
           </archive>

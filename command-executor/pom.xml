@@ -12,7 +12,7 @@
 
   <artifactId>command-executor</artifactId>
   <name>Tailrace :: command-executor</name>
-  <description>From due to done: handler, claim and stamp in one database transaction.</description>
+  <description>Runs command and event handlers. Claim, handler and outcome share one database transaction.</description>
 
   <properties>
     <test.forks>2</test.forks>

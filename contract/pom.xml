@@ -12,5 +12,7 @@
 
   <artifactId>contract</artifactId>
   <name>Tailrace :: contract</name>
-  <description>Names, headers, codec, topics, retry policy, configuration model: what all parts agree on, in pure Java.</description>
+  <description>
+    Definitions shared by all modules: names, headers, record codec, topics, retry policy and configuration.
+  </description>
 </project>

@@ -1,5 +1,5 @@
-# The configuration of every Tailrace service in docker-compose.yml. What is not named here has its default:
-# `tailrace config reference` prints them all.
+# Configuration of all Tailrace services in docker-compose.yml. Omitted keys use their defaults,
+# which `tailrace config reference` lists.
 namespace: shop
 
 source:
@@ -15,20 +15,20 @@ kafka:
   bootstrap-servers: kafka:19092
 
 topics:
-  # One broker. Three and two on a real cluster.
+  # For a single broker. In production, use 3 and 2.
   replication: 1
   min-insync-replicas: 1
 
 router:
-  # Set for each router; the other services have none.
+  # Must be unique per router. The other services ignore it.
   instance-id: ${TAILRACE_INSTANCE_ID:-tailrace-1}
   state-directory: /var/lib/tailrace
 
 executor:
-  # Handlers come with a deployment of their own; until one is there its commands wait and use no attempt.
+  # Handlers are deployed separately. Until then, their commands wait without using attempts.
   on-missing-handler: wait
 
 http:
-  # Reachable for Prometheus; on its own machine a part listens on loopback only.
+  # Lets Prometheus connect from another container. The default is loopback only.
   host: 0.0.0.0
   port: 9464

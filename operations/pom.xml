@@ -12,7 +12,7 @@
 
   <artifactId>operations</artifactId>
   <name>Tailrace :: operations</name>
-  <description>What an operator can do, as typed operations; the command line only prints them.</description>
+  <description>The operator functions behind the command line: dead letters, commands, status and upkeep.</description>
 
   <properties>
     <test.forks>2</test.forks>

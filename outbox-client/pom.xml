@@ -12,7 +12,7 @@
 
   <artifactId>outbox-client</artifactId>
   <name>Tailrace :: outbox-client</name>
-  <description>What an application uses: rows written over its own connection, and the SQL that makes their tables.</description>
+  <description>The library with which applications publish events and schedule commands, and the database schema.</description>
 
 
   <dependencies>

@@ -12,7 +12,10 @@
 
   <artifactId>outbox-router</artifactId>
   <name>Tailrace :: outbox-router</name>
-  <description>From the raw topics to destinations, waiting rows and dead letters: one Kafka Streams topology.</description>
+  <description>
+    A Kafka Streams application that routes captured rows to their destinations, and handles delays, retries and dead
+    letters.
+  </description>
 
   <properties>
     <test.forks>2</test.forks>

@@ -12,7 +12,7 @@
 
   <artifactId>postgres</artifactId>
   <name>Tailrace :: postgres</name>
-  <description>Opens every PostgreSQL session.</description>
+  <description>PostgreSQL connection setup and JDBC utilities.</description>
 
   <dependencies>
     <dependency>

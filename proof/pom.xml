@@ -12,7 +12,7 @@
 
   <artifactId>proof</artifactId>
   <name>Tailrace :: proof</name>
-  <description>For sceptics: crashes on purpose, again and again, and then counts every row.</description>
+  <description>Crash tests that repeatedly kill Tailrace's processes and then verify the delivery of every row.</description>
 
   <properties>
     <test.forks>2</test.forks>
@@ -51,7 +51,7 @@
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
-    <!-- The control run: Debezium with its own way to resume. -->
+    <!-- For the control run, which uses Debezium's own resume logic. -->
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-api</artifactId>

@@ -12,11 +12,11 @@
 
   <artifactId>system-tests</artifactId>
   <name>Tailrace :: system-tests</name>
-  <description>The whole pipeline under test, and the rules that hold the modules apart.</description>
+  <description>End-to-end tests of the pipeline, and checks of the module architecture.</description>
 
   <properties>
     <test.forks>2</test.forks>
-    <!-- Tests alone, and they see all that the command line sees: there is nobody to declare it to. -->
+    <!-- This module has only tests, which use the transitive dependencies of cli. -->
     <analyze.skip>true</analyze.skip>
   </properties>
 
@@ -36,13 +36,13 @@
       <artifactId>test-kit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Samples in the manual are compiled. -->
+    <!-- To compile the manual's code samples. -->
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For the files around the product: are the keys of connect-config/ and docker-compose.yml real ones? -->
+    <!-- To validate the configuration keys in connect-config/ and docker-compose.yml. -->
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-core</artifactId>
@@ -63,7 +63,7 @@
       <artifactId>connect-runtime</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The simulation plays the router's real topology in one thread. -->
+    <!-- The simulation runs the router's real topology in one thread. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
@@ -94,7 +94,7 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- kafka-acls.sh, for the lines of docs/run/rights.md. The broker brings the libraries that it needs. -->
+    <!-- To run the kafka-acls.sh commands of docs/run/rights.md. The broker provides the transitive dependencies. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
@@ -116,7 +116,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <!-- By a name of its own: test-kit brings a configuration too. -->
+            <!-- A distinct file name avoids a clash with test-kit's logback-test.xml. -->
             <logback.configurationFile>system-tests-logback.xml</logback.configurationFile>
             <houses.maven>${maven.home}/bin/mvn</houses.maven>
             <houses>${houses}</houses>

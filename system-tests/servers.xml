@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Resolves the servers of one house. It has no parent, so each broker gets the library versions of its own release. -->
+<!-- Resolves the servers of one test setup. It has no parent, so each broker gets the libraries of its own release. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tailrace</groupId>

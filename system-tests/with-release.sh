@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs parts of a release and of this tree side by side, some minutes long. Needs the history of the repository.
+# Tests a rolling upgrade from a release to this working tree. Takes a few minutes and needs the Git history.
 #     system-tests/with-release.sh [commit]      by default release 0.1.0
 set -e
 cd "$(dirname "$0")/.."

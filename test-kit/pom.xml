@@ -12,7 +12,9 @@
 
   <artifactId>test-kit</artifactId>
   <name>Tailrace :: test-kit</name>
-  <description>Fixtures on real parts: fresh databases and topic prefixes, child JVMs to kill, links to cut, a clock to set.</description>
+  <description>
+    Internal test fixtures: isolated databases and topics, child JVMs, network faults and a controllable clock.
+  </description>
 
   <dependencies>
     <dependency>

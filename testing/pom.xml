@@ -12,7 +12,10 @@
 
   <artifactId>testing</artifactId>
   <name>Tailrace :: testing</name>
-  <description>What an application tests its handlers with: a connection, a clock to set, and no Kafka.</description>
+  <description>
+    A library for testing an application's handlers on one database connection, with a controllable clock and without
+    Kafka.
+  </description>
 
   <dependencies>
     <dependency>

@@ -1,5 +1,5 @@
 <configuration>
-  <!-- Standard output is for figures. -->
+  <!-- Standard output is reserved for results. -->
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -8,7 +8,7 @@
   </appender>
 
   <logger name="kafka" level="ERROR"/>
-  <!-- Says so when a batch overtakes the first one of its transaction, which the producer then sends again in order. -->
+  <!-- Logs a harmless error when a batch overtakes the first batch of its transaction. The producer resends in order. -->
   <logger name="kafka.server.ReplicaManager" level="OFF"/>
   <logger name="org.apache.kafka" level="ERROR"/>
   <root level="WARN">

@@ -1,6 +1,6 @@
 <configuration>
-  <!-- Standard output is for data. A message is one line, whatever stands in it; in a stack each line begins with a blank. So nothing that a row
-       brings can look like a line of the log, or control the terminal that shows it. -->
+  <!-- Standard output is reserved for data. The pattern replaces control characters and indents stack traces, so that row
+       content cannot forge log lines or send terminal escape sequences. -->
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -8,12 +8,12 @@
     </encoder>
   </appender>
 
-  <!-- The edges of our own parts. What the libraries under them tell of their daily life is for debugging them. -->
+  <!-- Tailrace logs state changes at INFO. Routine library messages are hidden by default. -->
   <logger name="io.tailrace" level="${TAILRACE_LOG_LEVEL:-INFO}"/>
-  <!-- The embedded broker warns of its own first start and of a race with itself over its internal topics. -->
+  <!-- The embedded broker logs harmless warnings at its first start and while creating its internal topics. -->
   <logger name="kafka" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-ERROR}"/>
   <logger name="org.apache.kafka.controller" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-ERROR}"/>
-  <!-- Streams hands its own settings on to clients that do not know them; a failed run is told once, by the engine that rebuilds it. -->
+  <!-- Streams warns about settings that it passes to its own clients. The engine already logs Debezium's failures. -->
   <logger name="org.apache.kafka.streams.StreamsConfig" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
   <logger name="io.debezium" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
   <root level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}">

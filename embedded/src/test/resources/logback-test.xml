@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <logger name="io.tailrace" level="WARN"/>
-  <!-- It prints a stack for every refusal that a test provokes. -->
+  <!-- The broker logs a stack trace for every error that a test provokes. -->
   <logger name="kafka" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="console"/>

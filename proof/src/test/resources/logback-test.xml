@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <logger name="io.tailrace" level="WARN"/>
-  <!-- Each dead letter is an error, and there are many on purpose. -->
+  <!-- The tests create many dead letters, and each would be logged as an error. -->
   <logger name="io.tailrace.router.flow.Parking" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="console"/>

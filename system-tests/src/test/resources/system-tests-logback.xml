@@ -1,5 +1,5 @@
 <configuration>
-  <!-- What the parts say while they are broken on purpose is for whoever looks into a failed test. -->
+  <!-- Injected faults cause many errors, so the log goes to a file for diagnosing failed tests. -->
   <appender name="file" class="ch.qos.logback.core.FileAppender">
     <file>target/system-tests.log</file>
     <append>false</append>
@@ -9,7 +9,7 @@
   </appender>
   <logger name="io.tailrace" level="INFO"/>
   <logger name="kafka" level="OFF"/>
-  <!-- Says twice a second for each client that the broker is away, when it is. -->
+  <!-- Each client warns twice a second while the broker is down. -->
   <logger name="org.apache.kafka.clients.NetworkClient" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="file"/>

@@ -1,5 +1,5 @@
 <configuration>
-  <!-- For tests of every module: what Tailrace reports, and what others warn of. -->
+  <!-- Shared by the tests of all modules: INFO for Tailrace, WARN for libraries. -->
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{20} %msg%n</pattern>
@@ -7,7 +7,7 @@
   </appender>
   <logger name="io.tailrace" level="INFO"/>
   <logger name="io.tailrace.embedded" level="WARN"/>
-  <!-- The embedded broker: tests stop and start it, and it comments on every step. -->
+  <!-- The embedded broker is verbose when tests stop and start it. -->
   <logger name="kafka" level="ERROR"/>
   <logger name="org.apache.kafka" level="ERROR"/>
   <logger name="state.change.logger" level="ERROR"/>

@@ -1,5 +1,5 @@
 <configuration>
-  <!-- Of a child: standard output is what it says to its parent. -->
+  <!-- For child JVMs, whose standard output is reserved for messages to the parent. -->
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -8,7 +8,7 @@
   </appender>
   <logger name="io.tailrace" level="INFO"/>
   <logger name="io.debezium" level="WARN"/>
-  <!-- Where a search for the place to resume at has led is what a finding is judged by. -->
+  <!-- Logs the WAL position at which Debezium resumes, which is needed to diagnose lost rows. -->
   <logger name="io.debezium.connector.postgresql.connection.WalPositionLocator" level="INFO"/>
   <logger name="io.debezium.metrics.stats.MeasurementCollector" level="ERROR"/>
   <logger name="state.change.logger" level="ERROR"/>
