@@ -202,9 +202,7 @@ class TailraceTestingTest {
         assertThat(tailrace.scheduled("tick").get(0).runAt())
                 .as("run_at is unchanged by the run")
                 .isEqualTo(midnight);
-        assertThat(now(connection))
-                .as("now() outside a handler is the real time")
-                .isBefore("2031-01-01T00:00:00Z");
+        assertThat(now(connection)).as("outside a handler").isBefore("2031-01-01T00:00:00Z");
 
         assertThat(tailrace.drain()).as("its successor is not due").isEmpty();
         tailrace.advance(Duration.ofHours(1).plusSeconds(5));
@@ -219,7 +217,7 @@ class TailraceTestingTest {
                     throw new IllegalStateException("mine");
                 }))
                 .hasMessage("mine");
-        assertThat(now(connection)).as("the real time is restored").isAfter("2026-01-01T00:00:00Z");
+        assertThat(now(connection)).as("real time restored").isAfter("2026-01-01T00:00:00Z");
         tailrace.advance(Duration.ofSeconds(5));
         assertThat(tailrace.drain().only().id()).isEqualTo(id);
     }
@@ -253,7 +251,7 @@ class TailraceTestingTest {
                 .isBetween("2031-01-01T00:00:10Z", "2031-01-01T00:00:12Z");
         assertThat(first.get(2).outcome()).isEqualTo(Run.Outcome.DEAD);
         assertThat(first.get(2).reason()).contains(Reason.REJECTED);
-        assertThat(count("done")).as("writes of failed runs are rolled back").isEqualTo(1);
+        assertThat(count("done")).as("failures roll back").isEqualTo(1);
         assertThat(tailrace.drain()).isEmpty();
 
         tailrace.advance(Duration.ofSeconds(13));

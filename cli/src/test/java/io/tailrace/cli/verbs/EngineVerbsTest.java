@@ -54,7 +54,7 @@ class EngineVerbsTest {
                 .untilAsserted(() -> stack.execute("SELECT pg_drop_replication_slot('" + slot + "')"));
         Ran gone = verb(config, "db", "migrate");
         assertThat(gone.exit()).isEqualTo(Exit.REFUSED);
-        assertThat(gone.err()).contains("is gone", "tailrace engine recover --from-table");
+        assertThat(gone.err()).contains("no longer exists", "tailrace engine recover --from-table");
         stack.execute(
                 "INSERT INTO tailrace.outbox (event_name) VALUES ('in.the-gap')",
                 "SELECT pg_create_logical_replication_slot('" + slot + "', 'pgoutput')");
