@@ -1,14 +1,14 @@
-# Shared by ./tailrace and ./benchmarks/run, which read it in: finds Java and Maven, and builds once, again when the sources have changed.
+# Functions that find Java and Maven and build a module. Sourced by ./tailrace and ./benchmarks/run, which set:
 #
 #   home     the root of the repository
-#   module   what to build
-#   lib      where its jars are then
-#   stamp    a file among them, so that whatever takes them away takes it along
+#   module   the module to build
+#   lib      the directory of the built jars
+#   stamp    a marker file in lib, so that it is deleted together with the jars
 #
-# shellcheck shell=sh disable=SC2154  # the four above are the reader's
+# shellcheck shell=sh disable=SC2154  # the caller sets these variables
 
-least_java=17
-least_maven=3.8
+min_java=17
+min_maven=3.8
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -23,7 +23,7 @@ esac
 
 on_macos() { [ "$(uname -s)" = Darwin ]; }
 
-# 17 of "17.0.1", 8 of "1.8.0"; empty when that is no Java.
+# Prints the feature release: 17 for "17.0.1", 8 for "1.8.0". Prints nothing if the argument is not a JVM.
 java_version() {
     "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = \(1\.\)\{0,1\}\([0-9]*\).*/\2/p'
 }
@@ -32,7 +32,7 @@ java_home_of() {
     "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.home = \(.*\)/\1/p'
 }
 
-# "<version> <path>" of the first Java that is new enough; with "jdk" as argument, of one that has a compiler too.
+# Prints "<version> <path>" of the first Java that is new enough. The argument "jdk" also requires a compiler.
 find_java() {
     for candidate in \
         "${JAVA_HOME:+$JAVA_HOME/bin/java}" \
@@ -48,7 +48,7 @@ find_java() {
             continue
         fi
         version=$(java_version "$candidate")
-        if [ -z "$version" ] || [ "$version" -lt $least_java ]; then
+        if [ -z "$version" ] || [ "$version" -lt $min_java ]; then
             continue
         fi
         if [ "${1:-}" = jdk ] && [ ! -x "$(java_home_of "$candidate")/bin/javac" ]; then
@@ -61,7 +61,7 @@ find_java() {
 }
 
 # Prints the given JVM options without those that the user's own replace. The JVM reads JAVA_TOOL_OPTIONS and JDK_JAVA_OPTIONS before the
-# command line, so a heap there would lose against ours; and two collectors are an error.
+# command line, so the default heap size would override the user's. Selecting two collectors is an error.
 not_replaced() {
     users=" ${TAILRACE_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} "
     for option; do
@@ -73,8 +73,8 @@ not_replaced() {
     done
 }
 
-# Java reads arguments, variables and file names in the charset of the locale. That of the POSIX locale (cron, env -i) has no letter beyond
-# ASCII. On macOS Java always takes UTF-8.
+# Java decodes arguments, variables and file names in the locale's charset, which is ASCII in the POSIX locale
+# (cron, env -i). On macOS, Java always uses UTF-8.
 use_utf8() {
     on_macos && return
     case $(locale charmap 2>/dev/null) in
@@ -86,7 +86,7 @@ use_utf8() {
 }
 
 no_java() {
-    say "Tailrace needs $1, version $least_java or newer, and finds none: not in JAVA_HOME, not in PATH, not in the usual places."
+    say "Tailrace needs $1, version $min_java or newer. None was found in JAVA_HOME, PATH or the usual directories."
     if on_macos; then
         die "Install one, for example:  brew install openjdk"
     else
@@ -120,7 +120,7 @@ find_maven() {
 }
 
 no_maven() {
-    say "Tailrace is built by Maven, version $least_maven or newer, and finds none: not in PATH, not in the usual places."
+    say "Tailrace is built by Maven, version $min_maven or newer. None was found in PATH or the usual directories."
     if on_macos; then
         die "Install it, for example:  brew install maven"
     else
@@ -128,7 +128,7 @@ no_maven() {
     fi
 }
 
-# Directories count too: a file that was deleted shows in no other way.
+# Directories are checked too, because only their timestamps reveal a deleted file.
 is_built() {
     [ -f "$stamp" ] || return 1
     changed=$(cd "$home" && find pom.xml .mvn ./*/pom.xml ./*/src/main -newer "$stamp" -print 2>/dev/null | head -n 1)
@@ -143,7 +143,7 @@ find_build_tools() {
     maven=$(find_maven) || no_maven
 }
 
-# Builds one module and what it needs.
+# Builds the module and its dependencies.
 build() {
     for place in "$home/$module" "$home/$module/target"; do
         if [ -e "$place" ] && [ ! -w "$place" ]; then
@@ -155,16 +155,16 @@ build() {
     if [ -d "$lib" ]; then
         say "Building $module again with $maven and JDK ${found%% *}: the sources have changed."
     else
-        say "Building $module with $maven and JDK ${found%% *}; the first time this takes some minutes, for libraries are fetched."
+        say "Building $module with $maven and JDK ${found%% *}; the first build downloads libraries and takes a few minutes."
     fi
     started=$(date +%s)
-    # The time before the build: what is saved during it is built the next time.
+    # Take the timestamp first, so that a file saved during the build triggers another build.
     before=$log.before
     : >"$before"
     if ! (cd "$home" && "$maven" -B -q -ntp -Dquick -Dmaven.test.skip=true -pl "$module" -am package) >"$log" 2>&1; then
         cat "$log" >&2
         rm -f "$before"
-        die "The build failed; its output stands above and in $log."
+        die "The build failed; its output is above and in $log."
     fi
     mv -f "$before" "$stamp"
     rm -f "$log"

@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Turns wrong arguments and exceptions into a message and an exit code. Only bugs print a stack trace. */
+/** Converts invalid arguments and exceptions to an error message and an exit code. Only bugs print a stack trace. */
 final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
 
     @Override
@@ -69,10 +69,10 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
         return Exit.FAILED;
     }
 
-    /** A failure of this machine's files, disks or sockets. */
+    /** Describes a file, disk or socket error. Returns empty for other exceptions. */
     private static Optional<String> ofMachine(Throwable cause) {
         if (cause instanceof FileSystemException file) {
-            return Optional.of("Cannot use %s: %s. Correct that, or name another path."
+            return Optional.of("Cannot use %s: %s. Correct that, or specify another path."
                     .formatted(file.getFile(), TextFile.reason(file)));
         }
         boolean isOfMachine = cause instanceof InvalidPathException
@@ -94,7 +94,7 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
     private static int usageError(CommandLine line, String message) {
         line.getErr().println(message);
         line.getErr()
-                .println("`%s --help` tells what there is."
+                .println("Run `%s --help` for usage."
                         .formatted(line.getCommandSpec().qualifiedName()));
         return Exit.USAGE;
     }
@@ -112,7 +112,8 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
             }
         }
         String message = String.valueOf(wrong.getMessage());
-        // "Invalid value for positional parameter at index 0 (<id>): 'foo' is not a row id": the end says it all.
+        // Drop picocli's prefix "Invalid value for positional parameter at index 0 (<id>)": the converter's message is
+        // enough.
         return message.startsWith("Invalid value for positional parameter")
                         && wrong.getCause() instanceof CommandLine.TypeConversionException cause
                 ? String.valueOf(cause.getMessage())

@@ -30,11 +30,11 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** The root of the command line. */
+/** The main class and root command of the {@code tailrace} command line. */
 @Command(
         name = "tailrace",
         description = {
-            "Carries what an application commits to PostgreSQL out to Kafka and back to handlers: exactly once and in order.",
+            "Delivers events and commands from PostgreSQL to Kafka and to handlers, exactly once and in order.",
             ""
         },
         versionProvider = Tailrace.Version.class,
@@ -56,18 +56,18 @@ import picocli.CommandLine.Model.UsageMessageSpec;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:done",
-            "1:it was tried and did not work, or not for every row",
-            "2:the command line is wrong",
-            "3:refused: configuration, database or topics do not allow it, and nothing was begun"
+            "1:the operation failed, for all rows or for some",
+            "2:invalid command line",
+            "3:refused because of the configuration, database or topics; nothing was started"
         },
         footer = {
-            "  tailrace demo --once                         see the whole of it work",
-            "  tailrace prove engine --kills 200            see it lose nothing, however often it is killed",
-            "  tailrace prove router                        see it keep the order, through retry, dead letter and replay",
-            "  tailrace prove commands                      see it do everything once, whatever is killed",
-            "  tailrace dev                                 PostgreSQL, Kafka and Tailrace on this machine",
-            "  tailrace run --config tailrace.yml           everything, against your PostgreSQL and Kafka",
-            "  tailrace dlq list -o json                    what is parked, and why",
+            "  tailrace demo --once                    run an end-to-end demo",
+            "  tailrace prove engine --kills 200       verify that engine crashes lose no rows",
+            "  tailrace prove router                   verify ordering across retries, dead letters and replay",
+            "  tailrace prove commands                 verify that commands run exactly once despite crashes",
+            "  tailrace dev                            run PostgreSQL, Kafka and Tailrace on this machine",
+            "  tailrace run --config tailrace.yml      run all parts against your PostgreSQL and Kafka",
+            "  tailrace dlq list -o json               list dead letters and their reasons",
             "",
             "Data goes to standard output, logs and progress to standard error."
         })
@@ -75,11 +75,11 @@ final class Tailrace extends Verb {
 
     private static final int HELP_WIDTH = 120;
 
-    /** Verbs whose log is wanted. */
+    /** Verbs that keep Kafka client logging enabled. */
     private static final Set<String> RUN_FOR_LONG = Set.of("run", "dev", "demo");
 
     public static void main(String[] arguments) {
-        // The digits and separators of some locales are not those that programs, SQL and scripts read.
+        // Some locales format numbers with digits and separators that SQL and scripts cannot parse.
         Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
         StandardOutput out = new StandardOutput();
         int code = commandLine().setOut(out.writer()).execute(arguments);
@@ -98,7 +98,7 @@ final class Tailrace extends Verb {
                 .setUsageHelpWidth(HELP_WIDTH);
     }
 
-    /** Gives the examples of a verb, and of all below it, their heading and the name under which the program was called. */
+    /** Adds the "Examples" heading and the invoked program name to the help of a verb and its subcommands. */
     private static void completeHelp(CommandLine line) {
         UsageMessageSpec help = line.getCommandSpec().usageMessage();
         if (help.footer().length > 0 && help.footer()[0].startsWith("  tailrace ")) {
@@ -130,10 +130,10 @@ final class Tailrace extends Verb {
 
     @Override
     public Integer call() {
-        throw new UsageError("say what to do");
+        throw new UsageError("specify a verb");
     }
 
-    /** From the manifest of the jar that runs. */
+    /** Reads the version from the jar's manifest. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import picocli.CommandLine;
 
-/** Command lines run in this JVM, their output caught. */
+/** Runs command lines in the test's JVM and captures their exit code and output. */
 public final class CommandLines {
 
     private CommandLines() {}

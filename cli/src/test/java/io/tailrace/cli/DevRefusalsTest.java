@@ -28,7 +28,7 @@ class DevRefusalsTest {
     Path data;
 
     @Test
-    void aPortInUseIsNamedWithItsKeyAndItsFile() throws IOException {
+    void reportsPortInUseWithConfigKeyAndFile() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Ran ran = dev(taken.getLocalPort());
             assertThat(ran.exit()).isEqualTo(Exit.FAILED);
@@ -40,14 +40,14 @@ class DevRefusalsTest {
     }
 
     @Test
-    void aPortThatNoVerbCouldFindAgainIsRefused() throws IOException {
+    void rejectsKafkaPortZero() throws IOException {
         Ran ran = dev(0);
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
         assertThat(ran.err()).contains("kafka.bootstrap-servers must be 127.0.0.1:<port> with a port from 1 to 65535");
     }
 
     @Test
-    void aDirectoryThatCannotBeMadeIsNoBug() throws IOException {
+    void reportsUnusableDataDirectoryAsUserError() throws IOException {
         Path file = Files.createFile(data.resolve("file"));
         for (Path directory : List.of(file, file.resolve("below"))) {
             Ran ran = CommandLines.tailrace("dev", "--data", directory.toString());
@@ -59,7 +59,7 @@ class DevRefusalsTest {
     }
 
     @Test
-    void aFileErrorOfAnyVerbIsNoBug() {
+    void reportsFileErrorAsUserError() {
         StringWriter err = new StringWriter();
         CommandLine line = Tailrace.commandLine().setErr(new PrintWriter(err));
         new Failures()
@@ -69,7 +69,7 @@ class DevRefusalsTest {
     }
 
     @Test
-    void aTakenHttpPortIsRefusedBeforeTheServersStart() throws IOException {
+    void rejectsHttpPortInUseBeforeStartingServers() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Files.writeString(data.resolve("tailrace.yml"), """
                     namespace: dev
@@ -84,7 +84,7 @@ class DevRefusalsTest {
     }
 
     @Test
-    void severalSourcesAreRefusedWithWhatToDo() throws IOException {
+    void rejectsMultipleSourcesWithAdvice() throws IOException {
         Files.writeString(data.resolve("tailrace.yml"), """
                 namespace: dev
                 sources:
@@ -98,7 +98,7 @@ class DevRefusalsTest {
     }
 
     @Test
-    void whatMustNotBeLeftBehindIsStoppedBeforeTheStopIsGivenUp() throws Exception {
+    void runsCleanupWhenShutdownTimesOut() throws Exception {
         try (ChildJvm stubborn = ChildJvm.of(Stubborn.class).start()) {
             stubborn.awaitLine("up", Duration.ofSeconds(30));
             stubborn.terminate();
@@ -108,7 +108,7 @@ class DevRefusalsTest {
     }
 
     @Test
-    void aStopInOrderEndsWithTheCodeOfTheVerbAndNotOfTheSignal() throws Exception {
+    void gracefulShutdownExitsWithVerbExitCode() throws Exception {
         try (ChildJvm obedient = ChildJvm.of(Obedient.class).start()) {
             obedient.awaitLine("up", Duration.ofSeconds(30));
             obedient.terminate();
@@ -126,7 +126,7 @@ class DevRefusalsTest {
         return CommandLines.tailrace("dev", "--data", data.toString());
     }
 
-    /** Ends when it is asked to. */
+    /** Exits when shutdown is requested. */
     static final class Obedient {
         public static void main(String[] arguments) throws InterruptedException {
             try (Lifetime lifetime = Lifetime.begin()) {
@@ -137,7 +137,7 @@ class DevRefusalsTest {
         }
     }
 
-    /** Does not end when it is asked to. */
+    /** Ignores the shutdown request. */
     static final class Stubborn {
         public static void main(String[] arguments) throws InterruptedException {
             Lifetime lifetime = Lifetime.begin();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The whole of it in one process, used as its owner would: rows by SQL, everything else by verbs, and a restart between. */
+/** Tests {@code tailrace dev} end to end: inserts rows with SQL, operates on them with verbs, and restarts the process. */
 class DevTest {
 
     private static final Duration START = Duration.ofSeconds(90);
@@ -36,7 +36,7 @@ class DevTest {
     Path data;
 
     @Test
-    void dataSurviveARestartAndTheVerbsFindWhatIsThere() throws Exception {
+    void verbsWorkAndDataSurvivesRestart() throws Exception {
         try (ChildJvm dev = dev()) {
             dev.awaitLine("Ctrl-C stops it.", START);
             insert("sales.order-placed", "{\"n\": 1}");
@@ -60,7 +60,7 @@ class DevTest {
 
     @Test
     @Tag("ci")
-    void runsWithoutAnExecutorAndItsServersOutliveAPartThatGivesUp() throws Exception {
+    void runsWithoutExecutorAndKeepsServersAfterPartFails() throws Exception {
         try (ChildJvm dev = ChildJvm.of(Tailrace.class)
                 .heap("768m")
                 .arguments("dev", "--no-executor", "--data", data.toString())

@@ -34,10 +34,10 @@ class DocumentedCommandsTest {
 
     private static final Path TOP = top();
 
-    /** A line of its own, perhaps with variables before it. */
+    /** Matches a command on its own line, with an optional leading variable assignment. */
     private static final Pattern LINE = Pattern.compile("(?m)^(?:[A-Z_]+=\\S+ )?(?:\\./)?tailrace (.+)$");
 
-    /** In a sentence; one with a placeholder is no command. */
+    /** Matches a command in backticks, unless it contains a placeholder. */
     private static final Pattern INLINE = Pattern.compile("`(?:\\./)?tailrace ([a-z][^`<…|]*)`");
 
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\"([^\"]*)\"|(\\S+)");
@@ -54,7 +54,7 @@ class DocumentedCommandsTest {
     @TempDir
     Path directory;
 
-    /** The tests of the server setups run the page of rights, because it creates roles for the whole server. */
+    /** Skips rights.md, which creates server-wide roles. The setup tests run that page. */
     @Test
     void everySqlExampleRuns(Stack stack) throws Exception {
         run(stack, "db migrate --grant-to shop_app --partition-outbox");
@@ -123,7 +123,7 @@ class DocumentedCommandsTest {
     }
 
     @Test
-    void everyCommandInTheDocumentsIsUnderstood() throws IOException {
+    void everyDocumentedCommandParses() throws IOException {
         List<String> problems = new ArrayList<>();
         int found = 0;
         for (Path document : documents()) {
@@ -137,12 +137,12 @@ class DocumentedCommandsTest {
             }
         }
         assertThat(problems).isEmpty();
-        // Or the patterns have stopped to match.
+        // Guards against patterns that no longer match.
         assertThat(found).isGreaterThan(20);
     }
 
     @Test
-    void everyServiceOfTheComposeFileIsStartedByAKnownCommand() throws IOException {
+    void everyComposeServiceCommandParses() throws IOException {
         JsonNode services = new YAMLMapper()
                 .readTree(TOP.resolve("docker-compose.yml").toFile())
                 .get("services");
@@ -156,7 +156,7 @@ class DocumentedCommandsTest {
     }
 
     @Test
-    void theImageStartsThisClass() throws IOException {
+    void dockerfileNamesMainClass() throws IOException {
         assertThat(Files.readString(TOP.resolve("Dockerfile"))).contains("\"" + Tailrace.class.getName() + "\"");
     }
 
@@ -214,7 +214,7 @@ class DocumentedCommandsTest {
         }
     }
 
-    /** As a shell would, up to a comment or the next command. */
+    /** Splits a command as a shell would, up to a comment, redirection or next command. */
     private static List<String> words(String command) {
         List<String> words = new ArrayList<>();
         var matcher = WORD.matcher(command);

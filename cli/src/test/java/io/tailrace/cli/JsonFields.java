@@ -10,12 +10,12 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Fields that scripts find in what verbs print with {@code -o json}, as lines of the released surface. */
+/** Collects the field paths and types of {@code -o json} output, for comparison with the released ones. */
 final class JsonFields {
 
     private final Set<String> lines = new TreeSet<>();
 
-    /** Adds the fields of one verb; it has to print some. */
+    /** Adds the fields of one verb's output, and fails if there are none. */
     void add(String verb, Ran ran) throws JsonProcessingException {
         int before = lines.size();
         add(verb + ": ", new ObjectMapper().readTree(ran.out()));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The functions of {@code launch.sh}, run by the shell. */
+/** Tests the shell functions of {@code launch.sh}. */
 class LaunchTest {
 
     private static final String OURS = "-Xmx512m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError";
@@ -22,12 +22,12 @@ class LaunchTest {
         "JDK_JAVA_OPTIONS, -Da=b -XX:+UseG1GC, -Xmx512m -XX:+ExitOnOutOfMemoryError",
         "TAILRACE_JAVA_OPTS, -Dsome.GC=-Xmx, " + OURS,
     })
-    void theUsersOptionsReplaceOurs(String variable, String value, String left) throws Exception {
+    void userJvmOptionsOverrideDefaults(String variable, String value, String left) throws Exception {
         assertThat(shell(Map.of(variable, value), "not_replaced " + OURS)).isEqualTo(left);
     }
 
     @Test
-    void aLocaleWithoutLettersBeyondAsciiIsReplaced() throws Exception {
+    void replacesAsciiLocaleWithUtf8() throws Exception {
         assertThat(shell(Map.of("LC_ALL", "C"), "use_utf8; locale charmap")).isEqualTo("UTF-8");
     }
 

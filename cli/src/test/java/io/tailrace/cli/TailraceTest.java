@@ -43,7 +43,7 @@ class TailraceTest {
 
     @ParameterizedTest
     @MethodSource("verbs")
-    void everyVerbSaysWhatItIsFor(CommandLine verb) {
+    void everyVerbAndOptionHasDescription(CommandLine verb) {
         assertThat(verb.getUsageMessage()).contains("Usage: ");
         assertThat(verb.getCommandSpec().usageMessage().description())
                 .as(verb.getCommandSpec().qualifiedName())
@@ -84,7 +84,7 @@ class TailraceTest {
                 "prove commands --guarantee sometimes",
                 "dlq list -o xml"
             })
-    void aWrongCommandLineEndsWithTwo(String line) {
+    void invalidCommandLineExitsWithUsageCode(String line) {
         Ran ran = CommandLines.tailrace(line.isEmpty() ? new String[0] : line.split(" "));
         assertThat(ran.exit()).isEqualTo(Exit.USAGE);
         assertThat(ran.out()).isEmpty();
@@ -92,7 +92,7 @@ class TailraceTest {
     }
 
     @Test
-    void allProblemsOfAConfigurationAreNamedAndItEndsWithThree() throws IOException {
+    void configCheckReportsAllProblems() throws IOException {
         Path file = file("namespace: shop\nsource:\n  prot: 5432\n  database: shop\n");
         Ran ran = CommandLines.tailrace("config", "check", "-c", file.toString());
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
@@ -108,7 +108,7 @@ class TailraceTest {
     }
 
     @Test
-    void aGoodConfigurationIsSaidToBeGoodWithoutItsSecrets() throws IOException {
+    void configCheckAcceptsValidFileWithoutPrintingSecrets() throws IOException {
         Ran ran =
                 CommandLines.tailrace("config", "check", "--config", file(GOOD).toString());
         assertThat(ran.exit()).isZero();
@@ -118,7 +118,7 @@ class TailraceTest {
     }
 
     @Test
-    void aDatabaseThatCannotBeReachedIsNamedInOneLine() throws IOException {
+    void reportsUnreachableDatabaseInOneLine() throws IOException {
         Ran ran = CommandLines.tailrace("commands", "list", "-c", file(GOOD).toString());
         assertThat(ran.exit()).isEqualTo(Exit.FAILED);
         assertThat(ran.err())
@@ -129,7 +129,7 @@ class TailraceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"dlq list", "dlq show x", "dlq replay --all --of events"})
-    void aKafkaThatDoesNotAnswerIsNamedInOneLineAndSoon(String verb) throws IOException {
+    void reportsUnreachableKafkaQuicklyInOneLine(String verb) throws IOException {
         List<String> line = new ArrayList<>(List.of(verb.split(" ")));
         line.addAll(List.of("-c", file(GOOD).toString()));
         Ran ran = Assertions.assertTimeout(
@@ -141,7 +141,7 @@ class TailraceTest {
     }
 
     @Test
-    void statusDoesNotCallLostWhatItCouldNotSee() throws IOException {
+    void statusReportsUnreadableValuesAsUnknown() throws IOException {
         Ran ran = CommandLines.tailrace("status", "-c", file(GOOD).toString());
         assertThat(ran.exit()).isEqualTo(Exit.FAILED);
         assertThat(ran.out())
@@ -152,7 +152,7 @@ class TailraceTest {
     }
 
     @Test
-    void aConfigurationThatDoesNotExistIsSaidNotToExist() {
+    void reportsMissingConfigFile() {
         Ran ran = CommandLines.tailrace(
                 "status", "-c", directory.resolve("nope.yml").toString());
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
@@ -160,7 +160,7 @@ class TailraceTest {
     }
 
     @Test
-    void aWordThatIsNotKnownIsNamedWithTheOneThatWasMeant() {
+    void suggestsClosestVerbOrOption() {
         assertThat(CommandLines.tailrace("dlq", "lsit").err())
                 .isEqualTo("There is no verb 'lsit'. Did you mean 'list'?%n`tailrace dlq --help` tells what there is.%n"
                         .formatted());
@@ -182,14 +182,14 @@ class TailraceTest {
         "prove setups, prove houses",
         "dlq list --channel events, dlq list --of events"
     })
-    void anOlderNameIsAnAlias(String current, String older) {
+    void acceptsOldNamesAsAliases(String current, String older) {
         CommandLine line = Tailrace.commandLine();
         assertThat(line.parseArgs(older.split(" ")).asCommandLineList())
                 .isEqualTo(line.parseArgs(current.split(" ")).asCommandLineList());
     }
 
     @Test
-    void theScriptNeedsNoDatabase() throws IOException {
+    void dbScriptNeedsNoDatabase() throws IOException {
         Ran ran = CommandLines.tailrace("db", "script", "-c", file(GOOD).toString());
         assertThat(ran.exit()).isZero();
         assertThat(ran.out()).contains("CREATE TABLE", "tailrace_shop_shop");
@@ -199,7 +199,7 @@ class TailraceTest {
     }
 
     @Test
-    void listsInOptionsMayHoldBlanksAndCommasTooMany() {
+    void listOptionsIgnoreExtraSpacesAndCommas() {
         assertThat(ConfigOption.items(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
         assertThat(ConfigOption.items(" , ")).isEmpty();
     }

@@ -1,4 +1,4 @@
-/** The command line in this JVM, and what it prints. */
+/** Tests of the command line and its output. */
 @NullMarked
 package io.tailrace.cli;
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Reads a configuration file and fills its placeholders from this machine. Throws {@link ConfigRefused} with all problems. */
+/**
+ * Reads a configuration file and resolves its environment variable and file placeholders. Throws {@link ConfigRefused}
+ * with all problems found.
+ */
 public final class ConfigFile {
 
     private ConfigFile() {}
@@ -43,7 +46,7 @@ public final class ConfigFile {
 
     private static final class ThisMachine implements Surroundings {
 
-        /** A second read of a pipe or a terminal would find nothing, or wait for ever. */
+        /** Contents of pipes and terminals, where a second read would return nothing or block forever. */
         private static final Map<Path, String> READ_ONCE = new ConcurrentHashMap<>();
 
         @Override

@@ -14,13 +14,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** {@code --config}, and where the file is looked for without it. With all sources that it has, unless a subclass lets one choose. */
+/**
+ * The {@code --config} option, which locates and reads the configuration file. All sources are selected unless a
+ * subclass adds {@code --source}.
+ */
 public class ConfigOption {
 
     /** The default data directory of {@code dev}. */
     public static final Path DEV_DIRECTORY = Path.of(".tailrace", "dev");
 
-    /** In this order, from the working directory. */
+    /** Searched in order, relative to the working directory. */
     static final List<Path> PLACES = List.of(Path.of("tailrace.yml"), DEV_DIRECTORY.resolve("tailrace.yml"));
 
     private static final String VARIABLE = "TAILRACE_CONFIG";
@@ -28,19 +31,19 @@ public class ConfigOption {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "<file>",
-            description = "Configuration; without it $TAILRACE_CONFIG, tailrace.yml, .tailrace/dev/tailrace.yml.")
+            description = "Configuration file (default: $TAILRACE_CONFIG, tailrace.yml, .tailrace/dev/tailrace.yml).")
     private @Nullable Path file;
 
     private boolean hasSeveralSources;
 
-    /** As if this file had been named on the command line. */
+    /** Creates the option as if the file had been given on the command line. */
     public static ConfigOption of(Path file) {
         ConfigOption option = new ConfigOption();
         option.file = file;
         return option;
     }
 
-    /** The file that is meant, whether or not it can be read. */
+    /** Returns the given or default path. The file may not be readable. */
     public final Path file() {
         if (file == null) {
             file = find();
@@ -58,19 +61,18 @@ public class ConfigOption {
                 .filter(Files::isRegularFile)
                 .findFirst()
                 .orElseThrow(() -> new ConfigRefused(
-                        "no configuration: give one with --config or in $%s, or have %s; `%s dev` makes the last one"
+                        "no configuration file found: use --config, set $%s, or create %s; `%s dev` creates the last one"
                                 .formatted(VARIABLE, places, Called.name())));
     }
 
-    /** The sources that are meant of those that there are. */
     List<SourceConfig> choose(TailraceConfig all) {
         return all.sources();
     }
 
     /**
-     * Reads it, with the sources that are meant.
+     * Reads the configuration, limited to the selected sources.
      *
-     * @throws ConfigRefused naming all that is wrong
+     * @throws ConfigRefused with all problems found
      */
     public final TailraceConfig read() {
         TailraceConfig all = ConfigFile.read(file());
@@ -79,10 +81,10 @@ public class ConfigOption {
     }
 
     /**
-     * Reads it, and asks the servers that are needed whether they are there.
+     * Reads the configuration and checks that the given servers respond.
      *
-     * @throws ConfigRefused naming all that is wrong
-     * @throws VerbFailed naming each server that cannot be used, with its address and its keys
+     * @throws ConfigRefused with all problems found
+     * @throws VerbFailed with the address and configuration keys of each unusable server
      */
     public final TailraceConfig readReaching(Server... needed) {
         TailraceConfig config = read();
@@ -98,13 +100,16 @@ public class ConfigOption {
         return config;
     }
 
-    /** Reads a changed text of the file, with the chosen sources. */
+    /** Parses new content of the file, limited to the selected sources. */
     public final TailraceConfig reread(String text) {
         TailraceConfig all = ConfigFile.read(file().toString(), text);
         return all.of(choose(all));
     }
 
-    /** Says why a server of the file that was {@link #read} cannot be used, with its address and keys. Empty if it answers. */
+    /**
+     * Returns why a server is unusable, with its address and configuration keys, or empty if it responds. Call {@link
+     * #read} first.
+     */
     public final Optional<String> problem(Server server, TailraceConfig config) {
         return server.ask(config).map(why -> address(server, config) + why);
     }

@@ -4,7 +4,7 @@ import io.tailrace.contract.config.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The configuration file cannot be used; the message names all that is wrong. */
+/** Thrown when the configuration file is missing or invalid. The message lists all problems. */
 public final class ConfigRefused extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -8,13 +8,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** {@code --config}, and {@code --source} for verbs that work on one database: to be said when there are several. */
+/**
+ * The {@code --config} and {@code --source} options of verbs that work on one database. {@code --source} is required if
+ * several sources are configured.
+ */
 public final class OneSourceOption extends ConfigOption {
 
     @Option(
             names = "--source",
             paramLabel = "<name>",
-            description = "Of several sources this one: its name in the configuration, or its database.")
+            description = "The source, if there are several: its configured name, which defaults to its database.")
     private @Nullable String name;
 
     @Override
@@ -23,12 +26,12 @@ public final class OneSourceOption extends ConfigOption {
             return List.of(named(name, all));
         }
         if (all.sources().size() > 1) {
-            throw new UsageError("there are several sources: say which one with --source (%s)".formatted(names(all)));
+            throw new UsageError("there are several sources: select one with --source (%s)".formatted(names(all)));
         }
         return all.sources();
     }
 
-    /** @throws UsageError naming those that there are */
+    /** @throws UsageError if no source has this name */
     static SourceConfig named(String name, TailraceConfig all) {
         return all.sources().stream()
                 .filter(source -> source.name().equals(name))

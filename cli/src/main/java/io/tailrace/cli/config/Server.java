@@ -25,14 +25,17 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 
-/** What a verb needs to be there. Asked for a sign of life first, because the clients themselves take up to a minute to say no. */
+/**
+ * A quick connectivity check of PostgreSQL or Kafka. Verbs run it first, because the regular clients take up to a
+ * minute to fail.
+ */
 public enum Server {
     POSTGRES,
     KAFKA;
 
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    /** Why the server cannot be used, as the end of a sentence that names it. Empty if it answers. */
+    /** Returns why the server is unusable, as text to append to its address, or empty if it responds. */
     Optional<String> ask(TailraceConfig config) {
         return this == POSTGRES ? askPostgres(config) : askKafka(config);
     }
@@ -43,7 +46,7 @@ public enum Server {
             return Optional.empty();
         } catch (SQLException refused) {
             return Optional.of(
-                    refused instanceof ConnectFailure login ? " " + login.reason() : " says: " + refused.getMessage());
+                    refused instanceof ConnectFailure login ? " " + login.reason() : " reports: " + refused.getMessage());
         }
     }
 
@@ -61,7 +64,7 @@ public enum Server {
                 admin.describeCluster().nodes().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
                 return Optional.empty();
             } finally {
-                // Or the close waits for the answer that does not come.
+                // The default close would wait for the pending request.
                 admin.close(Duration.ZERO);
             }
         } catch (ExecutionException failed) {

@@ -8,16 +8,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** {@code --config}, and {@code --source} for verbs that work on all sources unless told otherwise. */
+/** The {@code --config} and {@code --source} options of verbs that work on all sources by default. */
 public final class SomeSourcesOption extends ConfigOption {
 
     @Option(
             names = "--source",
             paramLabel = "<name>",
-            description = "Of several sources these; comma-separated, or given more than once (default: all).")
+            description = "Only these sources; comma-separated or repeated (default: all).")
     private List<String> names = List.of();
 
-    /** {@code ce_source} of those that were named; none when none was. */
+    /** Returns the {@code ce_source} values of the selected sources, or an empty set without {@code --source}. */
     public Set<String> limitedTo(TailraceConfig chosen) {
         return names.isEmpty()
                 ? Set.of()
@@ -31,7 +31,7 @@ public final class SomeSourcesOption extends ConfigOption {
         }
         List<String> wanted = items(String.join(",", names));
         if (wanted.isEmpty()) {
-            throw new UsageError("--source names none");
+            throw new UsageError("--source is empty");
         }
         return wanted.stream().map(name -> OneSourceOption.named(name, all)).toList();
     }

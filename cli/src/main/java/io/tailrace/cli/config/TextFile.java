@@ -18,7 +18,7 @@ public final class TextFile {
 
     private TextFile() {}
 
-    /** The file has another encoding. */
+    /** Thrown when a file is not in a supported Unicode encoding. */
     static final class NotUnicode extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -42,7 +42,7 @@ public final class TextFile {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    /** By the first four bytes: a byte order mark, or the zeros around an ASCII character. */
+    /** Detects the encoding from the first four bytes: a byte order mark, or the zeros around an ASCII character. */
     private static Charset charset(String hex) {
         if (hex.startsWith("0000")) {
             return Charset.forName("UTF-32BE");
@@ -56,7 +56,7 @@ public final class TextFile {
         return hex.matches("(fffe|..00).*") ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_8;
     }
 
-    /** Java gives the common file errors no text but the path. */
+    /** Describes a file error. For the common ones, Java's message contains only the path. */
     public static String reason(IOException failure) {
         if (failure instanceof AccessDeniedException) {
             return "permission denied for user " + System.getProperty("user.name");

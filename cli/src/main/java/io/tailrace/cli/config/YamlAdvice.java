@@ -11,19 +11,25 @@ import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.reader.StreamReader;
 
-/** Says what to write instead of broken YAML. The parser's messages are never shown: they quote the file, and with it a secret. */
+/**
+ * Converts YAML syntax errors to messages that suggest a fix. The parser's own messages are never shown, because they
+ * quote the file and could reveal a secret.
+ */
 final class YamlAdvice {
 
     static final String QUOTE = "put the value in single quotes";
 
     private static final String INVISIBLE = "[\\p{Z}\\p{Cf}&&[^ ]]";
 
-    /** Where such a character stands for an ordinary space or for nothing. Inside a value it may be meant. */
+    /**
+     * An invisible character in the indentation, after a colon or at the end of a line. Inside a value it may be
+     * intended.
+     */
     private static final Pattern MISPLACED = Pattern.compile("(?:^[ -]*|:)%1$s|%1$s$".formatted(INVISIBLE));
 
     private static final Pattern TYPOGRAPHIC = Pattern.compile("[“”„‘’‚«»].*[“”‘’«»\"']");
 
-    /** By words of the parser's message; the first match counts. */
+    /** Advice by substring of the parser's message. The first match wins. */
     private static final List<Map.Entry<String, String>> BY_MESSAGE = List.of(
             Map.entry("undefined alias", "* refers to an anchor that no &name above defines; define it, or " + QUOTE),
             Map.entry("'`'", "has a backtick; delete the Markdown around the text, or " + QUOTE),
@@ -64,7 +70,7 @@ final class YamlAdvice {
         return new Problem("", OptionalInt.of(line), advice);
     }
 
-    /** For errors without a position. */
+    /** Diagnoses a parser error that has no position. */
     static Problem ofText(String text) {
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
@@ -82,7 +88,7 @@ final class YamlAdvice {
         return new Problem("", OptionalInt.empty(), "is too large or nested too deeply for a configuration");
     }
 
-    /** What a web page or a word processor has left in a key or an unquoted value. */
+    /** Detects invisible characters and typographic quotes that were pasted into a key or an unquoted value. */
     static Optional<String> ofUnquoted(String text) {
         Matcher invisible = MISPLACED.matcher(text);
         if (invisible.find()) {

@@ -22,11 +22,11 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * A YAML document as a tree of maps, lists and texts, with aliases and merge keys resolved. Scalars stay the text they are written as:
- * each key has its own type, so {@code 0123} and {@code no} are valid passwords.
+ * A YAML document as a tree of maps, lists and strings, with aliases and merge keys resolved. Scalars are not
+ * converted: each key has its own type, so {@code 0123} and {@code no} are valid passwords.
  *
- * @param root the mapping at the top, without the keys {@code x-…} that only hold anchors; empty for an empty text
- * @param lines by path, from 1
+ * @param root the top-level mapping, without the {@code x-…} keys that only hold anchors; empty for an empty document
+ * @param lines the 1-based line number of each key path
  */
 public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
 
@@ -43,7 +43,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
             return new YamlTree(Map.of(), Map.of());
         }
         if (!(documents.get(0) instanceof MappingNode top)) {
-            throw new ConfigRefused(name + ": must hold keys, one in a line, such as 'namespace: shop'");
+            throw new ConfigRefused(name + ": must contain one key per line, such as 'namespace: shop'");
         }
         Walk walk = new Walk(name);
         Map<String, @Nullable Object> root = walk.mapping("", top);
@@ -60,11 +60,11 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         return new YamlTree(root, walk.lines);
     }
 
-    /** Those that are not empty. */
+    /** Parses the text and returns its non-empty documents. */
     private static List<Node> documents(String name, String text) {
         LoaderOptions options = new LoaderOptions();
         options.setMaxAliasesForCollections(MOST_NODES);
-        // No object is made from a tag; the walk refuses unknown ones by their key.
+        // Safe, because no object is constructed from a tag. Unknown tags are reported later, with their key.
         options.setTagInspector(tag -> true);
         List<Node> documents = new ArrayList<>();
         try {
@@ -123,7 +123,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
                         report(
                                 below(path, key.getValue()),
                                 key,
-                                "stands there twice (line %d); keep one of them".formatted(line(first.getKeyNode())));
+                                "is defined twice (line %d); keep one of them".formatted(line(first.getKeyNode())));
                     }
                 }
             }

@@ -23,8 +23,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The whole main job, once: everything is started, the shop writes, what fails is retried, what is poisoned is parked, its causes are
- * mended, it is replayed; then it is counted from outside. Single use.
+ * Runs the end-to-end demo on embedded servers. A sample shop writes orders, failed commands are retried, and two
+ * poison rows are dead-lettered and replayed after a repair. Delivered rows are then compared with committed rows.
+ * Single use.
  */
 final class Demo {
 
@@ -38,14 +39,14 @@ final class Demo {
 
     private long startedMs;
 
-    /** @param progress gets a line at each step */
+    /** @param progress receives one line per step */
     Demo(Clock clock, Consumer<String> progress, Lifetime lifetime) {
         this.clock = clock;
         this.progress = progress;
         this.lifetime = lifetime;
     }
 
-    /** It did not come to its end; the message says what was waited for, and the lines what is known. */
+    /** Thrown when a step times out or is cancelled. The message names the step and, after a timeout, adds diagnostics. */
     static final class Stuck extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -54,10 +55,9 @@ final class Demo {
         }
     }
 
-    /** A look at everything, while waiting. */
+    /** The rows committed and delivered so far. */
     private record Look(Set<UUID> events, List<Sighting> sightings, List<Effect> effects, Set<UUID> commands) {}
 
-    /** @throws Stuck when a step does not come to its end */
     Summary run() throws IOException, SQLException, InterruptedException, Stuck {
         startedMs = clock.millis();
         tell("starting PostgreSQL and Kafka");
@@ -79,20 +79,20 @@ final class Demo {
             Shop.Day day = new Shop(database).open();
             tell("%d orders committed, %d rolled back", day.committed(), day.rolledBack());
 
-            await("everything but the two poisoned rows to arrive", stack, () -> {
+            await("all rows except the two poison rows to arrive", stack, () -> {
                 Look look = look(database, witness);
                 return look.sightings().size() >= look.events().size() - 1
                         && look.effects().size() >= look.commands().size() - 1;
             });
             await(
-                    "the two poisoned rows to be parked",
+                    "the two poison rows to become dead letters",
                     stack,
                     () -> parked(deadLetters).size() == 2);
             parked(deadLetters)
                     .forEach(letter ->
-                            tell("parked: %s, %s: %s", letter.name(), letter.reason(), letter.errorMessage()));
+                            tell("dead letter: %s, %s: %s", letter.name(), letter.reason(), letter.errorMessage()));
 
-            tell("mending: a route for %s, the carrier switched on", Story.POINTS_GRANTED);
+            tell("repairing: adding a route for %s and switching the carrier on", Story.POINTS_GRANTED);
             stack.addRoute("loyalty.*");
             database.switchOn(Story.CARRIER);
             long replayed = replay(deadLetters);
@@ -122,14 +122,14 @@ final class Demo {
         return parked;
     }
 
-    /** Effects first: whatever is committed between two looks is then expected and not yet seen, never the reverse. */
+    /** Reads deliveries before committed rows, so that a concurrent commit appears as pending and never as unexpected. */
     private static Look look(ShopDatabase database, Witness witness) throws SQLException {
         List<Effect> effects = database.effects();
         List<Sighting> sightings = witness.look();
         return new Look(database.events(), sightings, effects, database.commands());
     }
 
-    /** With a consumer of its own, from the beginning. */
+    /** Reads the topics from the beginning with a new consumer and compares them with the tables. */
     private static Counted count(DemoStack stack, ShopDatabase database, int stillDead) throws SQLException {
         String servers = stack.config().kafka().bootstrapServers();
         Topics topics = stack.config().topicNames();
@@ -158,7 +158,7 @@ final class Demo {
                 stillDead);
     }
 
-    /** Failed and tried again: what waits behind such a row was not tried. */
+    /** Returns whether the record is of a row that failed. A row that only waits behind it has no attempts. */
     private static boolean isRetry(Sighting seen) {
         boolean waits = seen.header("tailrace-kind").equals("failed")
                 || seen.header("tailrace-kind").equals("waiting");
@@ -178,7 +178,6 @@ final class Demo {
         return topic -> topic.startsWith(prefix) && !topics.isReserved(topic, List.of());
     }
 
-    /** Something that may be so by now. */
     private interface Condition {
         boolean holds() throws SQLException;
     }
@@ -187,10 +186,10 @@ final class Demo {
             throws SQLException, InterruptedException, Stuck {
         while (!condition.holds()) {
             if (elapsedMs() > PATIENCE.toMillis()) {
-                throw new Stuck("waited in vain for " + what + diagnosis(stack));
+                throw new Stuck("timed out waiting for " + what + diagnosis(stack));
             }
             if (lifetime.isAskedToEnd(LOOK_EVERY)) {
-                throw new Stuck("given up while waiting for " + what);
+                throw new Stuck("was cancelled while waiting for " + what);
             }
         }
     }
@@ -220,7 +219,7 @@ final class Demo {
             lines.add("dead letters: " + status.deadLetters());
             lines.addAll(status.problems());
         } catch (SQLException | RuntimeException unknown) {
-            lines.add("more is not known: " + unknown);
+            lines.add("further diagnostics failed: " + unknown);
         }
         return "\n  " + String.join("\n  ", lines);
     }

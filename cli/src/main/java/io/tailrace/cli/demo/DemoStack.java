@@ -23,11 +23,14 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 
-/** PostgreSQL, Kafka and all parts in this process, on free ports, in a directory that is removed afterwards. */
+/**
+ * The demo's embedded PostgreSQL, Kafka and Tailrace parts. They use free ports and a temporary directory that is
+ * deleted on close.
+ */
 record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, RunningParts parts)
         implements AutoCloseable {
 
-    /** Only the short waits are special. */
+    /** A typical configuration, except for the short intervals. */
     private static final String CONFIG = """
             namespace: shop
             source: {host: 127.0.0.1, port: %d, database: shop, user: postgres, sslmode: disable}

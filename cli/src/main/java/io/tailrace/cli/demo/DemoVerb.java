@@ -17,25 +17,25 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code demo}: the whole main job on a scripted shop, counted from outside. */
+/** The {@code demo} verb, which runs a sample shop end to end and prints the delivery counts. */
 @Command(
         name = "demo",
         description = {
-            "Play a small shop through everything, on a PostgreSQL and a Kafka of its own.",
-            "Orders in transactions, some rolled back; events and commands, retries, two poisoned rows, their replay. Then what was",
-            "committed is counted from outside against what arrived. Ends with 0 only if nothing is missing, duplicated or out of order."
+            "Run a sample shop end to end on an embedded PostgreSQL and Kafka.",
+            "Shows transactions, rollbacks, events, commands, retries, two dead letters and their replay. Then compares",
+            "committed rows with delivered rows. Exits with 0 only if none is missing, duplicated or out of order."
         },
         footer = {"  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
 public final class DemoVerb extends Verb.WithOutput {
 
-    @Option(names = "--once", description = "Play once and end.")
+    @Option(names = "--once", description = "Run once and exit.")
     private boolean once;
 
     @Override
     public Integer call() throws IOException, SQLException, InterruptedException {
         if (!once) {
             throw new UsageError(
-                    "the demo plays once: say --once (for a stack that keeps running: " + Called.name() + " dev)");
+                    "the demo requires --once (for a stack that keeps running: " + Called.name() + " dev)");
         }
         PrintWriter err = err();
         Path log = Files.createTempFile("tailrace-demo-", ".log");
@@ -48,7 +48,7 @@ public final class DemoVerb extends Verb.WithOutput {
                 Files.deleteIfExists(log);
                 return Exit.DONE;
             }
-            err.println("Not right:");
+            err.println("Failed checks:");
             summary.wrong().forEach(wrong -> err.println("  " + wrong));
         } catch (Demo.Stuck stuck) {
             err.println("The demo " + stuck.getMessage());

@@ -17,8 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Writes orders as an application does: rows of its own, events and commands in one transaction, some of which are rolled back. Each
- * customer is served by one thread, so the numbers it gives are the order in which the rows were committed; gaps are rollbacks.
+ * The demo's sample application, which writes each order with its events and commands in one transaction. Some
+ * transactions are rolled back.
+ *
+ * <p>One thread writes all orders of a customer, so their sequence numbers follow commit order. Rollbacks leave gaps.
  */
 final class Shop {
 
@@ -30,7 +32,6 @@ final class Shop {
         this.database = database;
     }
 
-    /** Transactions, by how they ended. */
     record Day(int committed, int rolledBack, int savepointsRolledBack) {
         Day plus(Day other) {
             return new Day(
@@ -40,7 +41,7 @@ final class Shop {
         }
     }
 
-    /** Serves all customers; returns when every order is written. */
+    /** Writes all orders and waits for the writer threads to finish. */
     Day open() {
         List<CompletableFuture<Day>> writers = new ArrayList<>();
         for (int writer = 0; writer < Story.WRITERS; writer++) {
@@ -54,7 +55,7 @@ final class Shop {
         return writers.stream().map(CompletableFuture::join).reduce(new Day(0, 0, 0), Day::plus);
     }
 
-    /** One thread with one connection. */
+    /** Writes the orders of some customers, on one thread and one connection. */
     private final class Writer {
 
         private final int number;
@@ -113,7 +114,6 @@ final class Shop {
             }
         }
 
-        /** Rows that never were, within a transaction that is. */
         private void changeOfMind(Connection connection, String customer, int n) throws SQLException {
             Savepoint before = connection.setSavepoint();
             client.outbox().publish(connection, event(Story.ORDER_PLACED, customer, n));
@@ -122,7 +122,10 @@ final class Shop {
             savepoints++;
         }
 
-        /** In the middle of the day, once each; when that order is rolled back, with the next one. */
+        /**
+         * Writes one poison event and one poison command halfway through. After a rollback, the next order writes the
+         * row again.
+         */
         private void poison(Connection connection, String customer, int n) throws SQLException {
             if (committed != Story.ORDERS / Story.WRITERS / 2) {
                 return;

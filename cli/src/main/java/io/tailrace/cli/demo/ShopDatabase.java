@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** The shop's own tables, and what its owner asks of them and of Tailrace's in plain SQL. */
+/** Creates the demo shop's tables, and queries them and Tailrace's tables with plain JDBC. */
 record ShopDatabase(SourceConfig source) {
 
     private static final String TABLES = """
@@ -25,7 +25,7 @@ record ShopDatabase(SourceConfig source) {
             INSERT INTO shop.switches VALUES ('carrier', false);
             """;
 
-    /** An effect of a command, as its handler wrote it down. */
+    /** The row that a handler inserts when it runs a command. */
     record Effect(UUID commandId, String name, String customer, int n) {}
 
     Connection connect() throws SQLException {
@@ -40,7 +40,6 @@ record ShopDatabase(SourceConfig source) {
         execute("UPDATE shop.switches SET is_on = true WHERE name = '" + name + "'");
     }
 
-    /** Rows that stand in the outbox, in any state. */
     Set<UUID> events() throws SQLException {
         return ids("SELECT id FROM tailrace.outbox");
     }
@@ -53,19 +52,18 @@ record ShopDatabase(SourceConfig source) {
         return number("SELECT count(*) FROM shop.orders");
     }
 
-    /** Commands that handlers have not seen the end of. */
     long openCommands() throws SQLException {
         return number("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
     }
 
-    /** In the order in which they were done. */
+    /** Returns the effects in insertion order. */
     List<Effect> effects() throws SQLException {
         return query(
                 "SELECT command_id, name, customer, n FROM shop.effects ORDER BY done",
                 row -> new Effect(row.getObject(1, UUID.class), row.getString(2), row.getString(3), row.getInt(4)));
     }
 
-    /** Commands that are neither done nor dead, a line for each, for a diagnosis. */
+    /** Describes pending and dead commands for diagnostics, one per line. */
     List<String> unfinished(int most) throws SQLException {
         String sql = """
                 SELECT format('command %s %s key=%s %s turn=%s attempts=%s place=%s not_before=%s run_at=%s last_error=%s',

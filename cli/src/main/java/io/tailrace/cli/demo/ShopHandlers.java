@@ -10,12 +10,17 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Set;
 
-/** The shop's handlers. Each writes its effect first, so that a failure has something to take back. */
+/** The command handlers of the demo shop. Each writes its effect first, so that a failure has a change to roll back. */
 final class ShopHandlers {
 
     private ShopHandlers() {}
 
-    /** What the shop's commands carry. */
+    /**
+     * The JSON payload of a command.
+     *
+     * @param n the order's sequence number for its customer
+     * @param failures how many attempts must fail
+     */
     record Order(int n, int failures) {}
 
     static Handlers all() {

@@ -2,10 +2,10 @@ package io.tailrace.cli.demo;
 
 import java.time.Duration;
 
-/** The names and numbers of the demo. */
+/** The event names, command names and workload sizes of the demo. */
 final class Story {
 
-    /** Committed orders. Orders and customers are shared out evenly between the writer threads. */
+    /** Committed orders. Orders and customers are divided evenly among the writer threads. */
     static final int ORDERS = 1_200;
 
     static final int CUSTOMERS = 60;
@@ -15,7 +15,7 @@ final class Story {
     static final String ORDER_PLACED = "sales.order-placed";
     static final String CARD_CHARGED = "billing.card-charged";
 
-    /** Nobody routes it until the cause is mended. */
+    /** Has no route until the demo adds one. */
     static final String POINTS_GRANTED = "loyalty.points-granted";
 
     static final String CHARGE_CARD = "billing.charge-card";
@@ -26,16 +26,16 @@ final class Story {
 
     static final String CARRIER = "carrier";
 
-    /** One order in so many is rolled back. */
+    /** One in this many orders is rolled back. */
     static final int ROLLED_BACK = 12;
 
-    /** One order in so many has a part that is rolled back to a savepoint. */
+    /** One in this many orders includes a rollback to a savepoint. */
     static final int SAVEPOINT = 10;
 
-    /** One command in so many fails twice before it succeeds. */
+    /** One in this many commands fails twice before it succeeds. */
     static final int FAILING = 50;
 
-    /** One order in so many schedules a command for later. */
+    /** One in this many orders schedules a delayed command. */
     static final int LATER = 25;
 
     static final int FAILURES = 2;

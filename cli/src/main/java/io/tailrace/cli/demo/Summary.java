@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the demo counted.
+ * The counts and failed checks of a demo run.
  *
- * @param counts by name, in the order in which they are told
- * @param wrong what is not right, in words; empty when all is
+ * @param counts the counts by name, in printing order
+ * @param wrong a description of each failed check
  */
 record Summary(Map<String, Number> counts, List<String> wrong) {
 
     private static final int EXAMPLES = 5;
 
-    /** Nothing is missing, duplicated or out of order, and everything that was meant to happen did. */
+    /** Returns whether no row is missing, duplicated or out of order, and all planned failures and replays occurred. */
     boolean isRight() {
         return wrong.isEmpty();
     }
@@ -45,7 +45,7 @@ record Summary(Map<String, Number> counts, List<String> wrong) {
         return new Summary(counts, counted.wrong(day, replayed));
     }
 
-    /** What was seen from outside when everything had come to rest. */
+    /** The results read from the tables and topics after delivery has finished. */
     record Counted(
             long orders,
             long keys,

@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What was committed against what was seen. Pure.
+ * Compares the demo's committed row ids with the delivered ids, and checks delivery order.
  *
- * @param missing committed ids that were not seen
- * @param duplicated ids that were seen more than once, once for each time too many
- * @param unexpected ids that were seen and never committed: rolled back, or made up
+ * @param missing committed ids that were not delivered
+ * @param duplicated one entry for each repeated delivery
+ * @param unexpected delivered ids that were rolled back or never written
  */
 record Tally(int committed, int seen, Set<String> missing, List<String> duplicated, Set<String> unexpected) {
 
@@ -44,8 +44,8 @@ record Tally(int committed, int seen, Set<String> missing, List<String> duplicat
     }
 
     /**
-     * Records of one topic and key whose numbers do not rise, or that stand in another partition than their key's. A replayed row
-     * that Tailrace itself marks as late is no violation.
+     * Finds records whose sequence number does not increase within their topic and key, or whose key changed partition.
+     * Replayed rows that are marked as late are exempt.
      */
     static List<String> eventsOutOfOrder(List<Sighting> routed) {
         List<String> violations = new ArrayList<>();
@@ -71,7 +71,7 @@ record Tally(int committed, int seen, Set<String> missing, List<String> duplicat
         return violations;
     }
 
-    /** Effects of one name and customer whose numbers do not rise, in the order in which they were done. */
+    /** Finds effects of the named command whose sequence number does not increase for their customer. */
     static List<String> effectsOutOfOrder(List<Effect> effects, String name) {
         List<String> violations = new ArrayList<>();
         Map<String, Integer> last = new HashMap<>();

@@ -24,8 +24,8 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plain consumer that reads topics from their beginning with {@code read_committed} and writes down what it sees. Topics that come
- * into being later are found. Not thread-safe.
+ * Collects all records of the matching topics with a {@code read_committed} consumer, to verify the demo. Topics that
+ * are created later are included. Not thread-safe.
  */
 final class Witness implements AutoCloseable {
 
@@ -46,10 +46,10 @@ final class Witness implements AutoCloseable {
     }
 
     /**
-     * One record.
+     * A consumed record.
      *
-     * @param id {@code ce_id}, or the key where that is missing
-     * @param n the shop's number in the payload; 0 without one
+     * @param id {@code ce_id}, or the key if that header is missing
+     * @param n the sequence number in the payload, or 0 if there is none
      */
     record Sighting(
             String topic,
@@ -76,7 +76,7 @@ final class Witness implements AutoCloseable {
         }
     }
 
-    /** Reads to the ends that the topics have now; all that was seen from the beginning, in the order of reading. */
+    /** Reads to the current end offsets and returns all records read so far, in order. */
     List<Sighting> look() {
         discover();
         Map<TopicPartition, Long> ends = consumer.endOffsets(assigned);

@@ -1,7 +1,7 @@
 /**
- * The whole main job on a scripted shop: {@code Demo} starts everything and tells the story, {@code Shop} writes orders like an
- * application would, {@code ShopHandlers} run its commands, {@code Witness} reads the topics like any consumer would, and {@code
- * Tally} compares what was committed with what was seen. Witness and tally share no code with the parts they judge.
+ * The {@code demo} verb, which runs a sample shop end to end. {@code Demo} drives the scenario, {@code Shop} writes
+ * orders, {@code ShopHandlers} runs the commands, {@code Witness} reads the topics, and {@code Tally} compares
+ * committed and delivered rows. The verification is independent of the parts that it checks.
  */
 @NullMarked
 package io.tailrace.cli.demo;

@@ -21,7 +21,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 
-/** The configuration of {@code dev}: written once, with ports that were free, and the user's to change from then on. */
+/**
+ * Creates and reads the configuration file of {@code tailrace dev}. The file is written once, with free ports, and the
+ * user may then edit it.
+ */
 public final class DevConfig {
 
     static final String FILE = "tailrace.yml";
@@ -32,7 +35,6 @@ public final class DevConfig {
 
     private DevConfig() {}
 
-    /** Reads the configuration of a data directory, or writes the first one. */
     static TailraceConfig in(Path data) throws IOException {
         Path file = data.resolve(FILE);
         if (!Files.exists(file)) {
@@ -75,7 +77,7 @@ public final class DevConfig {
     private static String text(int postgres, int kafka, int http, String state) {
         return """
                 # Written by `tailrace dev` at its first start, with ports that were free; change it as you like.
-                # Every key there is: tailrace config reference
+                # List all keys with: tailrace config reference
                 namespace: dev
                 source:
                   host: 127.0.0.1
@@ -100,7 +102,7 @@ public final class DevConfig {
                 """.formatted(postgres, kafka, state, http);
     }
 
-    /** The wanted port if it is free, else another one. */
+    /** Returns the preferred port if it is free, and otherwise any free port. */
     private static int free(int wanted) throws IOException {
         try (ServerSocket socket = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
@@ -119,7 +121,7 @@ public final class DevConfig {
                 stack.postgres().createDatabase(database);
             } catch (IllegalArgumentException notPlain) {
                 throw new ConfigRefused(
-                        "source.database: dev makes a database only under a name of up to 63 letters, digits and _; choose such a name");
+                        "source.database: dev can only create a database whose name has up to 63 letters, digits and _; choose such a name");
             }
         }
         try (Connection connection =

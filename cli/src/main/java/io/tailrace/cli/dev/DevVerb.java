@@ -30,12 +30,12 @@ import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code dev}: everything on this machine, data kept. */
+/** The {@code dev} verb, which runs PostgreSQL, Kafka and Tailrace locally and keeps their data across restarts. */
 @Command(
         name = "dev",
         description = {
             "Run PostgreSQL, Kafka and all parts of Tailrace on this machine, without Docker, until Ctrl-C.",
-            "The data survive a restart, and the other verbs find this stack by themselves when run in the same directory.",
+            "Data is kept across restarts. Other verbs use this stack by default when run in the same directory.",
             DevVerb.OPEN_TO_ALL
         },
         footer = {
@@ -57,7 +57,7 @@ public final class DevVerb extends Verb {
             description = "Run no executor, so that your application's executor gets the commands.")
     private boolean noExecutor;
 
-    @Option(names = "--data", paramLabel = "<directory>", description = "Keep the data here (default: .tailrace/dev).")
+    @Option(names = "--data", paramLabel = "<directory>", description = "Data directory (default: .tailrace/dev).")
     private Path directory = ConfigOption.DEV_DIRECTORY;
 
     @Override
@@ -78,7 +78,7 @@ public final class DevVerb extends Verb {
             HttpListener.requireFree(config.http());
             Service service = new Service(config, parts, jars, ConfigOption.of(yaml));
             try (EmbeddedStack stack = servers(data, config)) {
-                // Nobody else would stop it: it is a process of its own.
+                // PostgreSQL is a separate process and would outlive the JVM.
                 lifetime.beforeGivingUp(() -> stack.postgres().stopImmediate());
                 PrintWriter err = err();
                 int exit;
@@ -104,12 +104,12 @@ public final class DevVerb extends Verb {
             Path data = Files.isDirectory(directory) ? directory : Files.createDirectories(directory);
             return FileChannel.open(data.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         } catch (IOException unwritable) {
-            throw new VerbFailed("Cannot write to %s: %s. Name a directory of your own with --data."
+            throw new VerbFailed("Cannot write to %s: %s. Specify a writable directory with --data."
                     .formatted(directory.toAbsolutePath(), TextFile.reason(unwritable)));
         }
     }
 
-    /** The verbs that correct what stopped a part need the servers. */
+    /** Keeps the servers running until shutdown, because the user needs them to repair a failed part. */
     private void keepServers(Lifetime lifetime, String psql, Path yaml) throws InterruptedException {
         err().printf("""
                         The parts are stopped. PostgreSQL and Kafka keep running, so that you can correct this from another terminal:
@@ -120,7 +120,7 @@ public final class DevVerb extends Verb {
         lifetime.awaitEnd();
     }
 
-    /** @throws VerbFailed naming the key of a port that is in use */
+    /** @throws VerbFailed if a port is in use, with its configuration key */
     private static EmbeddedStack servers(Path data, TailraceConfig config) {
         int kafka = DevConfig.kafkaPort(config);
         try {
@@ -131,7 +131,7 @@ public final class DevVerb extends Verb {
             }
             String key = failed.takenPort().getAsInt() == kafka ? "kafka.bootstrap-servers" : "source.port";
             throw new VerbFailed(
-                    "%s It is %s in %s.".formatted(failed.getMessage(), key, data.resolve(DevConfig.FILE)));
+                    "%s The port is set by %s in %s.".formatted(failed.getMessage(), key, data.resolve(DevConfig.FILE)));
         }
     }
 
@@ -156,7 +156,7 @@ public final class DevVerb extends Verb {
                   %s -c "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('sales.order-placed', 'order-1', '{\\"total\\": 42}')"
                 See it arrive:
                   kcat -b %s -C -t %s.events.sales -o beginning -X isolation.level=read_committed -f '%%k %%s\\n'
-                Look at it all:
+                Check the status:
                   %s status --config '%s'
 
                 Ctrl-C stops it.
@@ -181,7 +181,7 @@ public final class DevVerb extends Verb {
             return "off (http.enabled)";
         }
         return http.port() == 0
-                ? "on the port that the log names"
+                ? "on the port shown in the log"
                 : "http://%s:%d/metrics".formatted(http.host(), http.port());
     }
 }

@@ -1,4 +1,4 @@
-/** The verb {@code dev}: all parts on an embedded PostgreSQL and Kafka, with data that is kept. */
+/** The {@code dev} verb, which runs all parts on an embedded PostgreSQL and Kafka with persistent data. */
 @NullMarked
 package io.tailrace.cli.dev;
 

@@ -3,10 +3,13 @@ package io.tailrace.cli.output;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The name under which the user called us: what help shows can then be typed as it stands. The launcher passes it on. */
+/**
+ * The name by which the user invoked the launcher, such as {@code ./tailrace}. Help texts use it so that their examples
+ * can be copied unchanged.
+ */
 public final class Called {
 
-    /** The command, and nothing that is part of a path, a file or a URL. */
+    /** Matches {@code tailrace} as a command, but not inside a path, file name or URL. */
     private static final Pattern COMMAND = Pattern.compile("(?<![\\w./-])tailrace (?=[a-z])");
 
     private Called() {}
@@ -15,7 +18,7 @@ public final class Called {
         return System.getProperty("tailrace.called", "tailrace");
     }
 
-    /** Puts the name into the commands that a help text shows. */
+    /** Replaces the command {@code tailrace} in a help text with the invoked name. */
     public static String in(String text) {
         return COMMAND.matcher(text).replaceAll(Matcher.quoteReplacement(name() + " "));
     }

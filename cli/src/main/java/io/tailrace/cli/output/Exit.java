@@ -1,17 +1,17 @@
 package io.tailrace.cli.output;
 
-/** What the process says when it ends; the same list stands in the help of the root command. */
+/** The exit codes of the command line. The root command's help lists them too. */
 public final class Exit {
 
     public static final int DONE = 0;
 
-    /** It was tried and did not work, or not for every row. */
+    /** The operation failed, for all rows or for some. */
     public static final int FAILED = 1;
 
-    /** The command line is wrong. */
+    /** The command line is invalid. */
     public static final int USAGE = 2;
 
-    /** Configuration, database or topics do not allow it; nothing was begun. */
+    /** The configuration, database or topics do not allow the operation. Nothing was started. */
     public static final int REFUSED = 3;
 
     private Exit() {}

@@ -9,12 +9,12 @@ import ch.qos.logback.core.FileAppender;
 import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
-/** Where the log goes; unless told otherwise to standard error, as {@code logback.xml} says. */
+/** Adjusts Logback for individual verbs. By default, {@code logback.xml} sends the log to standard error. */
 public final class Logging {
 
     private Logging() {}
 
-    /** For verbs that are over in a second: the verb itself says in one line what Kafka's clients would say in fifty. */
+    /** Turns off Kafka client logging for short-lived verbs, which report Kafka errors themselves in one line. */
     public static void withoutKafkaClients() {
         if (System.getenv("TAILRACE_LIBRARIES_LOG_LEVEL") == null
                 && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
@@ -22,7 +22,7 @@ public final class Logging {
         }
     }
 
-    /** From now on into a file: what happens in a demo would otherwise stand between the lines of its story. */
+    /** Redirects the log to a file, so that it does not mix with progress output. */
     public static void to(Path file) {
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
             return;

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code -o table|json}: the same rows for people or for programs. */
+/** Prints a verb's result as a table or as JSON, according to the {@code --output} option. */
 public final class Output {
 
     enum Form {
@@ -26,10 +26,10 @@ public final class Output {
         JSON
     }
 
-    /** A cell longer than this is cut in tables on a terminal; what goes to a program or a file is whole. */
+    /** Longer table cells are truncated, but only on a terminal. */
     private static final int WIDEST_CELL = 60;
 
-    /** An empty list is {@code []}, as scripts expect it, not {@code [ ]}. */
+    /** Prints an empty list as {@code []}, which scripts expect, instead of {@code [ ]}. */
     private static final ObjectWriter JSON = new ObjectMapper()
             .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
                     .withArrayEmptySeparator("")
@@ -47,7 +47,7 @@ public final class Output {
     @SuppressWarnings("NullAway.Init") // by picocli
     private CommandSpec spec;
 
-    /** One row: its cells by column, in order. Empty optionals are null in JSON and blank in tables. */
+    /** The cells of one output row, in column order. Empty optionals are null in JSON and blank in tables. */
     public static final class Row extends LinkedHashMap<String, @Nullable Object> {
         private static final long serialVersionUID = 1L;
 
@@ -69,19 +69,19 @@ public final class Output {
         return spec.commandLine().getErr();
     }
 
-    /** A list; an empty one is {@code []} or, in a table, a line that says so. */
+    /** Prints the rows. An empty list prints {@code []} in JSON, and otherwise the given message. */
     public void list(Collection<Row> rows, String nothing) {
         if (isJson()) {
             json(rows);
         } else if (rows.isEmpty()) {
-            // Not data: whoever counts lines shall count none.
+            // Use standard error, so that a script that counts lines gets zero.
             err().println(nothing);
         } else {
             table(rows);
         }
     }
 
-    /** One thing, its cells below each other. */
+    /** Prints a single row as a JSON object, or with one line per column. */
     public void one(Row row) {
         if (isJson()) {
             json(row);
@@ -121,13 +121,13 @@ public final class Output {
                 out().println(format.toString().formatted(line.toArray()).stripTrailing()));
     }
 
-    /** One line, and nothing that moves a terminal's cursor. */
+    /** Reduces the text to one line without control characters. */
     private static String cell(String text) {
         String line = OneLine.whole(text).strip();
         return line.length() <= WIDEST_CELL || !isTerminal() ? line : line.substring(0, WIDEST_CELL - 1) + "…";
     }
 
-    /** The launcher knows; without it, Java knows only whether both ends of the process are one. */
+    /** Prefers the launcher's property, because Java only detects a terminal that is both standard input and output. */
     static boolean isTerminal() {
         String told = System.getProperty("tailrace.terminal");
         return told == null ? System.console() != null : Boolean.parseBoolean(told);

@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The standard output of the process. What goes to a file or a program is UTF-8 whatever the locale. An error is remembered, because a
- * {@link PrintWriter} drops it.
+ * Wraps standard output to record write errors, which a {@link PrintWriter} would discard. Output to a file or pipe is
+ * UTF-8 in every locale.
  */
 public final class StandardOutput {
 
@@ -32,7 +32,10 @@ public final class StandardOutput {
         return writer;
     }
 
-    /** Whether all that was printed has been written; says so on standard error if not, except to a reader that has left. */
+    /**
+     * Flushes and returns whether all output was written. Reports a failure on standard error, except for a broken
+     * pipe.
+     */
     public boolean isWritten() {
         writer.flush();
         IOException failure = stream.failure;
@@ -47,12 +50,12 @@ public final class StandardOutput {
     }
 
     private static Charset ofTerminal() {
-        // stdout.encoding: from Java 19 on.
+        // stdout.encoding exists since Java 19.
         String name = System.getProperty("stdout.encoding", System.getProperty("native.encoding", "UTF-8"));
         return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
     }
 
-    /** Only the main thread prints. */
+    /** Records the first write error. Used only by the main thread. */
     private static final class Watched extends FilterOutputStream {
 
         private @Nullable IOException failure;

@@ -2,7 +2,7 @@ package io.tailrace.cli.output;
 
 import java.util.function.Supplier;
 
-/** The command line is wrong in a way that the parser cannot see. */
+/** Thrown for invalid command-line arguments that the parser cannot detect. */
 public final class UsageError extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -11,7 +11,7 @@ public final class UsageError extends RuntimeException {
         super(message);
     }
 
-    /** Makes a value from arguments; an {@link IllegalArgumentException} becomes a usage error. */
+    /** Returns the supplier's value, and converts an {@link IllegalArgumentException} to a usage error. */
     public static <T> T ifInvalid(Supplier<T> fromArguments) {
         try {
             return fromArguments.get();

@@ -1,6 +1,6 @@
 package io.tailrace.cli.output;
 
-/** A verb could not do its work; the message says why in words for people. */
+/** Thrown when a command-line verb fails for an expected reason. The message is printed without a stack trace. */
 public final class VerbFailed extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -1,4 +1,4 @@
-/** What the command line prints and returns: tables, JSON, the log, exit codes and the failures that lead to them. */
+/** Command-line output: tables, JSON, logging, exit codes and the exceptions that map to them. */
 @NullMarked
 package io.tailrace.cli.output;
 

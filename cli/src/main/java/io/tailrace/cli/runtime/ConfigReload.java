@@ -20,11 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the configuration again when its file has changed or SIGHUP comes, and hands on its routes; all else waits for the next start,
- * and is named. A file that cannot be used changes nothing and is named once; so does one that names other secrets: a route that came with
- * its secrets would otherwise go without them. The content is compared, not the time: mounted files are
- * exchanged by links, and some editors write twice. Half a file may be valid, and send events to a wrong topic: a text is taken only when
- * two successive looks read the same.
+ * Reloads the routes when the configuration file changes or SIGHUP arrives. Other changes need a restart and are
+ * logged.
+ *
+ * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}: routers and executors
+ * cannot switch at the same moment, and a new route must not take effect without its redaction.
+ *
+ * <p>Changes are detected by content, not by modification time, because mounted files are swapped through links and
+ * some editors write twice. A partly written file may be valid and misroute events, so content is applied only when two
+ * consecutive reads match.
  */
 final class ConfigReload implements AutoCloseable {
 
@@ -32,7 +36,7 @@ final class ConfigReload implements AutoCloseable {
 
     static final Duration LOOK_EVERY = Duration.ofSeconds(2);
 
-    /** Between the two looks when it is asked to read at once. */
+    /** The delay between the two reads of a requested reload. */
     private static final Duration MOMENT = Duration.ofMillis(300);
 
     private final Content file;
@@ -42,24 +46,24 @@ final class ConfigReload implements AutoCloseable {
     private final Semaphore asked = new Semaphore(0);
     private final Thread thread = new Thread(this::run, "tailrace-reload");
 
-    // Of the thread alone.
+    // Accessed only by the reload thread.
     private TailraceConfig running;
     private String lastRead = "";
     private String seen = "";
 
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /** What the file holds at this moment. */
+    /** Reads the current content of the file. */
     interface Content {
         String read() throws IOException;
     }
 
     /**
-     * Begins to look.
+     * Starts polling the file.
      *
-     * @param reader of the file's text; throws with a message of what is wrong
-     * @param running what the process was started with
-     * @param taker of the routes; throws if it cannot use them
+     * @param reader parses the content, and throws if it is invalid
+     * @param running the configuration at startup
+     * @param taker applies new routes, and throws if it cannot use them
      */
     ConfigReload(
             Content file,
@@ -76,7 +80,7 @@ final class ConfigReload implements AutoCloseable {
         thread.start();
     }
 
-    /** Reads it now, changed or not: what it takes from variables and other files may have changed. Any thread. */
+    /** Requests a reload even if the file is unchanged, because its placeholders may have new values. Thread-safe. */
     void ask() {
         asked.release();
     }
@@ -111,9 +115,9 @@ final class ConfigReload implements AutoCloseable {
                 text = file.read();
             }
         } catch (IOException unreadable) {
-            // While it is exchanged, or for longer.
+            // The file may be missing briefly while it is replaced.
             if (isAsked) {
-                LOG.error("Configuration cannot be read, the routes stay as they are: {}", unreadable.toString());
+                LOG.error("Cannot read the configuration, keeping the current routes: {}", unreadable.toString());
             }
             return;
         }
@@ -132,8 +136,8 @@ final class ConfigReload implements AutoCloseable {
         try {
             take(withoutRotation(reader.apply(text)), isAsked);
         } catch (RuntimeException refused) {
-            // Whatever it is: what runs goes on with what it has.
-            LOG.error("Changed configuration is not taken, the routes stay as they are: {}", refused.getMessage());
+            // No reload failure may stop the running parts.
+            LOG.error("Configuration change rejected, keeping the current routes: {}", refused.getMessage());
         }
     }
 
@@ -149,8 +153,7 @@ final class ConfigReload implements AutoCloseable {
     private void take(TailraceConfig next, boolean isAsked) {
         if (!next.redact().equals(running.redact())) {
             throw new StartRefused(
-                    "redact has changed, and only a start takes that up: until then what it newly names is NOT"
-                            + " hidden anywhere. Start router and executors anew; for a change of routes alone put redact back");
+                    "redact has changed, which requires a restart: until then the added paths are NOT hidden anywhere. " + "Restart routers and executors, or revert redact to reload only the routes");
         }
         RouterConfig before = running.router();
         RouterConfig router = taken(before, next);
@@ -159,7 +162,7 @@ final class ConfigReload implements AutoCloseable {
             taker.accept(router);
             running = running.with(router);
             LOG.info(
-                    "Routes changed: rules={} default={}; rows that wait follow them when their wait is over",
+                    "Routes changed: rules={} default={}; waiting rows use the new routes when they become due",
                     router.routes().rules().size(),
                     router.routes().byDefault());
         }
@@ -168,15 +171,15 @@ final class ConfigReload implements AutoCloseable {
                 .map(RecordComponent::getName)
                 .toList();
         if (!others.isEmpty()) {
-            LOG.warn("Configuration changed where only a start takes it up: sections={}", others);
+            LOG.warn("Configuration changes require a restart: sections={}", others);
         } else if (isAsked && !isNew) {
             LOG.info("Configuration read again, nothing has changed");
         }
     }
 
     /**
-     * What of a changed configuration is taken up while parts run. Each part that reads one of these keys has to take it from
-     * {@link Part#reload} as well.
+     * Applies the settings that can change at runtime. Every part that reads one of them must also accept it through
+     * {@link Part#reload}.
      */
     static RouterConfig taken(RouterConfig before, TailraceConfig next) {
         return before.with(next.router().routes(), next.router().retry());
@@ -184,7 +187,7 @@ final class ConfigReload implements AutoCloseable {
 
     private static Object value(RecordComponent section, TailraceConfig config) {
         if (section.getName().equals("sources")) {
-            // A rotated file needs no restart.
+            // A rotated secret file needs no restart.
             return config.sources().stream().map(SourceConfig::current).toList();
         }
         try {

@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The handlers in the application's jars.
+ * Loads the command and event handlers from the application's jars.
  *
- * @param handlers those that were found
- * @param warnings why others may have been missed
+ * @param handlers the handlers found
+ * @param warnings reasons why other handlers may have been missed
  */
 public record HandlerJars(Handlers handlers, List<String> warnings) {
 
@@ -49,12 +49,14 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             Upcaster.class,
             PayloadMapper.class);
 
-    /** Those of this process. */
     public static HandlerJars onClassPath() {
         return load(Thread.currentThread().getContextClassLoader(), added(System.getProperty("java.class.path", "")));
     }
 
-    /** The entries outside Tailrace's {@code lib}. None in an IDE or a build, where its libraries cannot be told from the application's. */
+    /**
+     * Returns the class path entries outside Tailrace's {@code lib}. Empty in an IDE or a build, where Tailrace's
+     * libraries cannot be distinguished from the application's.
+     */
     private static List<Path> added(String classPath) {
         try {
             Path lib = Path.of(HandlerJars.class
@@ -68,7 +70,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             }
             List<Path> added = new ArrayList<>();
             for (String entry : classPath.split(File.pathSeparator, -1)) {
-                // Java leaves the star of a directory without jars in place.
+                // Java does not expand the wildcard of a directory without jars.
                 if (!entry.isEmpty()
                         && !entry.endsWith("*")
                         && !lib.toFile()
@@ -83,7 +85,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
     }
 
     /**
-     * Loads the declared handlers, and looks for others in these entries of the loader's class path.
+     * Loads the declared handlers, and scans the given class path entries for undeclared ones.
      *
      * @throws StartRefused if a declared class cannot be used, or if an entry has a problem and no handler was found
      */
@@ -109,7 +111,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
         return new HandlerJars(handlers, problems);
     }
 
-    /** The configuration to run with: while handlers may have been missed, rows without a handler wait. Logs the warnings. */
+    /** Logs the warnings. If there are any, returns a configuration in which rows without a handler wait. */
     TailraceConfig applyTo(TailraceConfig config) {
         if (warnings.isEmpty()) {
             return config;
@@ -163,7 +165,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                 + ". A service file is UTF-8 without a byte order mark; each line names a public class whose constructor works without arguments";
     }
 
-    /** The lines of all service files, those that are commented out too, each with its file. */
+    /** Maps each entry of the service files, including commented-out entries, to its file. */
     private static Map<String, URL> declared(ClassLoader loader) {
         Map<String, URL> declared = new HashMap<>();
         try {

@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * SIGHUP: read the configuration again, unless the terminal that the process was started from is closed; then the process ends. A process
- * that does not listen ends at each. By reflection: the class is one that the compiler warns of whoever names it, and a JVM may
- * lack it.
+ * Handles SIGHUP by reloading the configuration, or by exiting if the process's terminal was closed. Without this
+ * handler, every SIGHUP ends the process.
+ *
+ * <p>Uses reflection, because {@code sun.misc.Signal} causes a compiler warning and a JVM may lack it.
  */
 final class Hangup {
 
@@ -21,9 +22,9 @@ final class Hangup {
     private Hangup() {}
 
     /**
-     * Runs this at each SIGHUP from now on, on a thread of its own, as long as the terminal is there or never was.
+     * Installs the signal handler.
      *
-     * @param heard must be short
+     * @param heard runs on a separate thread and must return quickly
      */
     static void listen(Runnable heard) {
         boolean hadTerminal = hasTerminal();
@@ -48,11 +49,11 @@ final class Hangup {
             Object hangup = signal.getConstructor(String.class).newInstance("HUP");
             signal.getMethod("handle", signal, handler).invoke(null, hangup, listener);
         } catch (ReflectiveOperationException unknown) {
-            LOG.debug("No SIGHUP on this machine; the file is looked at all the same", unknown);
+            LOG.debug("SIGHUP is not supported on this platform; the configuration file is still polled", unknown);
         }
     }
 
-    /** The controlling terminal of a process can be opened under this name for as long as it exists. */
+    /** {@code /dev/tty} can be opened only while the process has a controlling terminal. */
     private static boolean hasTerminal() {
         try (InputStream terminal = Files.newInputStream(Path.of("/dev/tty"))) {
             return true;

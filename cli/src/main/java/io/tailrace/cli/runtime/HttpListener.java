@@ -21,17 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /metrics} for Prometheus, {@code /health/live} for whoever restarts the process, {@code /health/ready} for whoever wants to know
- * whether it makes progress or can take over: 200 or 503, one line for each part.
+ * Serves Prometheus metrics and health probes over HTTP. {@code /health/live} fails when a part has failed. {@code
+ * /health/ready} succeeds when every part is working or can take over. Both return 200 or 503, with one line per part.
  */
 public final class HttpListener implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
 
-    /** More than one: a client that sends half a request keeps a thread until {@link #REQUEST_SECONDS} are over. */
+    /** Several threads are needed, because an incomplete request occupies one for {@link #REQUEST_SECONDS}. */
     private static final int THREADS = 8;
 
-    /** How long a request may take to arrive, and an answer to leave. */
+    /** Limits both receiving a request and sending a response. */
     private static final String REQUEST_SECONDS = "10";
 
     private final HttpServer server;
@@ -42,9 +42,9 @@ public final class HttpListener implements AutoCloseable {
         this.threads = threads;
     }
 
-    /** @throws StartRefused when the address cannot be listened on */
+    /** @throws StartRefused if the address cannot be bound */
     public static HttpListener start(HttpConfig config, PrometheusMeterRegistry metrics, Supplier<List<Part>> parts) {
-        // The JDK reads these once, before its first server is made; without them it waits for ever.
+        // The JDK reads these once, before it creates its first server. By default there is no timeout.
         System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
         System.getProperties().putIfAbsent("sun.net.httpserver.maxRspTime", REQUEST_SECONDS);
         HttpServer server;
@@ -115,7 +115,7 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
-    /** @throws StartRefused when the address cannot be listened on now */
+    /** @throws StartRefused if the address cannot be bound */
     public static void requireFree(HttpConfig config) {
         if (config.enabled()) {
             try (ServerSocket socket = new ServerSocket()) {

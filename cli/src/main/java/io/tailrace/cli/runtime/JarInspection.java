@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds handlers in a jar or directory that {@link java.util.ServiceLoader} silently passes over. Initialises no class. */
+/**
+ * Scans a jar or directory for handlers that {@link java.util.ServiceLoader} would silently miss. Does not initialize
+ * classes.
+ */
 final class JarInspection {
 
     private static final String API = CommandHandler.class.getPackageName().replace('.', '/');
@@ -35,7 +38,8 @@ final class JarInspection {
 
     /**
      * @param listed class names that need no declaration: declared, commented out, or extended by a declared class
-     * @param hasHandlers whether any were found; a class whose constructor takes arguments is then taken for a part of those
+     * @param hasHandlers whether any handler was found; if so, a class whose constructor takes arguments is assumed to
+     *     be a delegate
      */
     JarInspection(ClassLoader loader, Set<String> listed, boolean hasHandlers) {
         this.loader = loader;
@@ -76,7 +80,7 @@ final class JarInspection {
                 .toList();
         if (!hasHandlers && classes.isEmpty() && files.stream().anyMatch(file -> file.endsWith(".jar"))) {
             return List.of(entry
-                    + " holds jars, which Java does not look into; name each jar, or its directory followed by /*");
+                    + " contains jars, which Java does not search; list each jar, or its directory followed by /*");
         }
         List<String> problems = new ArrayList<>();
         int tooNew = 0;

@@ -10,19 +10,19 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * How long a process runs: until Ctrl-C, SIGTERM, or what it does ends. A signal asks the thread that runs the process to end; the JVM
- * waits for it, but not longer than a stop may take.
+ * Coordinates graceful shutdown on Ctrl-C or SIGTERM. A shutdown hook signals the main thread and waits for it, up to
+ * the stop timeout.
  */
 public final class Lifetime implements AutoCloseable {
 
     public static final Duration STOP_WITHIN = Duration.ofSeconds(10);
 
-    /** Between the end of all parts and the end of the main thread. */
+    /** How long the main thread may take to exit after all parts have stopped. */
     private static final Duration EXIT_WITHIN = Duration.ofSeconds(2);
 
     private static final CompletableFuture<Integer> EXIT_CODE = new CompletableFuture<>();
 
-    /** Of {@link #beforeGivingUp}. */
+    /** The time limit of the {@link #beforeGivingUp} action. */
     private static final Duration LAST_WITHIN = Duration.ofSeconds(5);
 
     private final CountDownLatch asked = new CountDownLatch(1);
@@ -35,27 +35,26 @@ public final class Lifetime implements AutoCloseable {
     private Lifetime() {}
 
     /**
-     * Ends the process with this code. Once a signal has begun the JVM's end, {@link System#exit} waits for ever and the JVM reports the
-     * signal; then the hook ends the process with the code.
+     * Exits with the given code. After a signal, {@link System#exit} blocks forever and the JVM would report the
+     * signal's code, so the hook halts the JVM with this code instead.
      */
     public static void exit(int code) {
         EXIT_CODE.complete(code);
         System.exit(code);
     }
 
-    /** To be closed when everything else is: the JVM waits for that. */
+    /** Installs the shutdown hook. Close the result last, because the hook waits for that. */
     public static Lifetime begin() {
         Lifetime lifetime = new Lifetime();
         Runtime.getRuntime().addShutdownHook(lifetime.hook);
         return lifetime;
     }
 
-    /** Whether somebody asked the process to end; waits so long for it. */
+    /** Waits up to the given time and returns whether shutdown was requested. */
     public boolean isAskedToEnd(Duration within) throws InterruptedException {
         return asked.await(within.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Waits until the process is asked to end. */
     public void awaitEnd() throws InterruptedException {
         asked.await();
     }
@@ -64,15 +63,15 @@ public final class Lifetime implements AutoCloseable {
         return stopWithin.get();
     }
 
-    /** Gives a stop at least this long. */
+    /** Raises the stop timeout to at least the given duration. */
     void allow(Duration stop) {
         stopWithin.accumulateAndGet(stop, (one, other) -> one.compareTo(other) > 0 ? one : other);
     }
 
     /**
-     * What is done when the stop takes too long, before the JVM goes: nothing is closed after that.
+     * Sets the last action to run before the JVM is halted after a stop timeout.
      *
-     * @param work must be short
+     * @param work must return quickly
      */
     public void beforeGivingUp(Runnable work) {
         last.set(work);
@@ -84,7 +83,7 @@ public final class Lifetime implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException onItsWayOut) {
-            // Then the hook is what waits for us.
+            // The JVM is shutting down, and the hook is already running.
             return;
         }
     }
@@ -97,12 +96,12 @@ public final class Lifetime implements AutoCloseable {
                 Thread work = new Thread(last.get(), "tailrace-last");
                 work.start();
                 work.join(LAST_WITHIN.toMillis());
-                System.err.println("Not stopped within " + within.toSeconds() + " s: given up.");
+                System.err.println("Shutdown did not finish within " + within.toSeconds() + " s; forcing exit.");
                 Runtime.getRuntime().halt(Exit.FAILED);
             }
             Runtime.getRuntime().halt(EXIT_CODE.get(EXIT_WITHIN.toMillis(), TimeUnit.MILLISECONDS));
         } catch (ExecutionException | TimeoutException unknown) {
-            // The main thread still prints: the JVM ends by itself, with the code of the signal.
+            // The main thread is still printing. The JVM exits with the signal's code.
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -9,7 +9,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
-/** The registry of one process: the parts' metrics, and those of the JVM under them. */
+/** Creates the process's Prometheus registry, with JVM metrics. */
 final class Metrics {
 
     private Metrics() {}
@@ -24,8 +24,8 @@ final class Metrics {
     }
 
     /**
-     * Makes room for the gauges of a part that takes the place of another: a registry would keep those of the first, which show what that one
-     * last saw. What was counted goes on.
+     * Removes the gauges of a part that is being replaced. The registry would otherwise keep reporting the old
+     * instance's last values. Counters are kept.
      */
     static void forgetGauges(MeterRegistry registry, String prefix, String tag, String value) {
         registry.getMeters().stream()

@@ -21,13 +21,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The parts there are, in the order in which a row meets them, and the one place where each is made. */
+/** Names and creates the parts that a process can run: engine, router and executor, in pipeline order. */
 public enum PartName {
     ENGINE,
     ROUTER,
     EXECUTOR;
 
-    /** A new one: parts are started once. */
+    /** Creates a new instance, because a part can be started only once. */
     Part make(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock) {
         return switch (this) {
             case ENGINE -> PartPerSource.of(config, one -> engine(one, metrics, clock));
@@ -36,7 +36,7 @@ public enum PartName {
         };
     }
 
-    /** Of one source. It takes over the meters of one that was there before. */
+    /** Creates the engine of one source, which takes over the meters of its predecessor. */
     static Part engine(TailraceConfig one, MeterRegistry metrics, Clock clock) {
         Metrics.forgetGauges(metrics, EngineMetrics.PREFIX, "slot", one.slot());
         return new CdcEngine(one, metrics, clock);
@@ -50,7 +50,7 @@ public enum PartName {
         return new KeptExecutor(new CommandExecutor(one, handlers, metrics, clock), new Upkeep(one, metrics, clock));
     }
 
-    /** The parts that a command line names; all if it names none. */
+    /** Parses part names from the command line. An empty list selects all parts. */
     public static Set<PartName> named(List<String> parts) {
         Set<PartName> names = EnumSet.noneOf(PartName.class);
         for (String part : parts.isEmpty() ? List.of("all") : parts) {
@@ -62,12 +62,12 @@ public enum PartName {
                     .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
                     .findFirst()
                     .orElseThrow(() ->
-                            new UsageError("there is no part '" + part + "': say engine, router, executor or all")));
+                            new UsageError("there is no part '" + part + "': specify engine, router, executor or all")));
         }
         return names;
     }
 
-    /** An executor and the upkeep of its source: wherever commands run somebody looks after them. To the outside it is the executor. */
+    /** Runs a source's upkeep alongside its executor. Reports the executor's name and health. */
     private record KeptExecutor(Part executor, Part upkeep) implements Part {
 
         @Override

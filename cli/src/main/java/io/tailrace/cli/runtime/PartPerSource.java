@@ -21,18 +21,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A part that works on one source, once for each of several. They know nothing of each other: one that is refused, gives up or waits
- * leaves the others as they are, and shows in the health, which names it. One that has given up is made and started anew while the others
- * work: whoever mends the cause need not stop them. Thread-safe.
+ * Runs one independent engine or executor per source database, and presents them as a single part. An instance that is
+ * refused, fails or waits is named in the health report and does not affect the others. Failed instances are recreated
+ * periodically, so a repair needs no process restart. Thread-safe.
  */
 final class PartPerSource implements Part {
 
-    /** Whoever mends a source waits for so long, and a refused start is worth that much trouble to its servers. */
+    /** Balances the delay after a repair against the load that failed starts put on the servers. */
     private static final Duration AGAIN_AFTER = Duration.ofSeconds(30);
 
     private final String name;
 
-    /** By the name of the source, in the order of the file. */
+    /** Keyed by source name, in configuration order. */
     private final Map<String, SourcePart> parts;
 
     private final Duration againAfter;
@@ -45,15 +45,14 @@ final class PartPerSource implements Part {
     }
 
     /**
-     * The part of the one source, or one that holds those of all.
+     * Returns a composite part, or the plain part if there is only one source.
      *
-     * @param maker makes one, not started; asked again for one that is to take the place of another
+     * @param maker creates an unstarted part; called again for each restart
      */
     static Part of(TailraceConfig config, Function<TailraceConfig, Part> maker) {
         return of(config, maker, AGAIN_AFTER);
     }
 
-    /** @param againAfter how long one that has given up waits for the next try */
     static Part of(TailraceConfig config, Function<TailraceConfig, Part> maker, Duration againAfter) {
         List<TailraceConfig> each = config.eachSource();
         if (each.size() == 1) {
@@ -73,9 +72,9 @@ final class PartPerSource implements Part {
     }
 
     /**
-     * Starts them side by side: a database that is slow to answer holds up no other.
+     * Starts all instances in parallel, so that a slow database does not delay the others.
      *
-     * @throws StartRefused when none would start, with what each of them said
+     * @throws StartRefused if no instance starts, with the reason of each
      */
     @Override
     public void start() {
@@ -101,7 +100,10 @@ final class PartPerSource implements Part {
         }
     }
 
-    /** Ready when all are; given up when all have: as long as one works, a restart would stop it for the sake of the others. */
+    /**
+     * Ready when all instances are ready. Failed only when all have failed, because a process restart would also stop
+     * the working ones.
+     */
     @Override
     public Health health() {
         Map<String, Health> now = new LinkedHashMap<>();
@@ -109,7 +111,6 @@ final class PartPerSource implements Part {
         return together(now);
     }
 
-    /** What several healths come to. */
     static Health together(Map<String, Health> healths) {
         List<State> states = healths.values().stream().map(Health::state).toList();
         List<String> notReady = new ArrayList<>();
@@ -142,14 +143,14 @@ final class PartPerSource implements Part {
         parts.values().forEach(part -> part.reload(changed));
     }
 
-    /** All at once: each has a stop timeout of its own, and together they have no more than one. */
+    /** Closes all instances in parallel, so that their stop timeouts do not add up. */
     @Override
     public void close() {
         closing.countDown();
         atOnce(SourcePart::close);
     }
 
-    /** Returns when all are through; throws what the first one threw. */
+    /** Waits for the action to finish on all instances, and rethrows the first exception. */
     private void atOnce(Consumer<SourcePart> work) {
         List<CompletableFuture<Void>> running = new ArrayList<>();
         parts.entrySet()

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Parts that run in this process. Started from the end of a row's way to its beginning, so that whoever is written to is there first,
- * and closed the other way round. Thread-safe.
+ * Starts and stops the engine, router and executor of this process. They start in reverse pipeline order, so that each
+ * consumer is up before its producer, and close in pipeline order. Thread-safe.
  */
 public final class RunningParts implements AutoCloseable {
 
@@ -25,19 +25,19 @@ public final class RunningParts implements AutoCloseable {
 
     private final Duration closeWithin;
 
-    /** In the order of a row's way. */
+    /** In pipeline order. */
     private final List<Part> parts;
 
-    /** @param stopWithin how long a stop of the process may take; the parts get a second less */
+    /** @param stopWithin the stop timeout of the process; the parts get one second less */
     public RunningParts(List<Part> parts, Duration stopWithin) {
         this.parts = List.copyOf(parts);
         this.closeWithin = stopWithin.minusSeconds(1);
     }
 
     /**
-     * Starts parts.
+     * Starts all parts, or closes them all if one fails to start.
      *
-     * @throws io.tailrace.contract.StartRefused from the first that refuses; none runs then
+     * @throws io.tailrace.contract.StartRefused from the first part that refuses
      */
     public RunningParts start() {
         try {
@@ -51,7 +51,7 @@ public final class RunningParts implements AutoCloseable {
         }
     }
 
-    /** What each is doing now, in the order of a row's way. */
+    /** Returns the parts in pipeline order. */
     public List<Part> all() {
         return parts;
     }
@@ -64,14 +64,13 @@ public final class RunningParts implements AutoCloseable {
         return parts.stream().allMatch(part -> part.health().isReady());
     }
 
-    /** The first that has given up. */
     Optional<Part> failed() {
         return parts.stream()
                 .filter(part -> part.health().state() == Health.State.FAILED)
                 .findFirst();
     }
 
-    /** Closes all; what does not close in time is left behind and named. */
+    /** Closes all parts. Parts that exceed the timeout are logged and abandoned. */
     @Override
     public void close() {
         List<String> open =
@@ -80,9 +79,9 @@ public final class RunningParts implements AutoCloseable {
         try {
             closing.get(closeWithin.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException tooLong) {
-            LOG.error("Not closed within {} s, left behind: {}", closeWithin.toSeconds(), open);
+            LOG.error("Parts did not close within {} s and are abandoned: {}", closeWithin.toSeconds(), open);
         } catch (ExecutionException bug) {
-            LOG.error("Closing failed", bug.getCause());
+            LOG.error("Failed to close the parts", bug.getCause());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Parts that run until the process is asked to end, or one of them gives up. */
+/** Runs the selected parts, the HTTP endpoints and configuration reloading until shutdown is requested or a part fails. */
 public record Service(TailraceConfig config, Set<PartName> names, HandlerJars jars, ConfigOption file) {
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(250);
 
-    /** What a stop takes besides the handlers that it waits for. */
+    /** The time allowed for shutdown in addition to the wait for running handlers. */
     private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
 
     /**
-     * Starts, and returns when all is closed.
+     * Starts the parts and blocks until they are closed.
      *
-     * @param onReady run once, when all parts make progress for the first time
+     * @param onReady runs once, when all parts first become ready
      * @return the exit code
      */
     public int run(Lifetime lifetime, PrintWriter err, Runnable onReady) throws InterruptedException {
@@ -63,7 +63,7 @@ public record Service(TailraceConfig config, Set<PartName> names, HandlerJars ja
         while (!lifetime.isAskedToEnd(LOOK_EVERY)) {
             Optional<Part> failed = running.failed();
             if (failed.isPresent()) {
-                err.println("The %s has given up: %s"
+                err.println("The %s has failed: %s"
                         .formatted(failed.get().name(), failed.get().health().detail()));
                 return Exit.FAILED;
             }

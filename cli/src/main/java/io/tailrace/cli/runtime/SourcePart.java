@@ -14,31 +14,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of one source among several: when it has given up another one can be made in its place, again and again. Thread-safe, if one
- * thread at a time starts.
+ * Supervises the engine or executor of one source, and replaces it with a new instance after a failure. Thread-safe,
+ * provided that starts do not overlap.
  */
 final class SourcePart {
 
     private static final Logger LOG = LoggerFactory.getLogger(SourcePart.class);
 
-    /** What differs from one time to the next in a refusal that is still the same: log positions, sizes, ages. */
+    /** LSNs, sizes and ages. A refusal is logged again only if its text changes apart from these. */
     private static final Pattern FIGURES = Pattern.compile("[0-9A-Fa-f]+/[0-9A-Fa-f]+|\\d+");
 
     private final String source;
     private final Supplier<Part> maker;
     private final Duration againAfter;
 
-    // Guarded by this: a close may come while another one is made.
+    // Guarded by this, because close may race with a restart.
     private Part part;
     private boolean closed;
 
-    /** What was taken up since the start: the next part is made from the configuration of the start. */
+    /** The last reloaded settings. A replacement needs them, because it is created from the startup configuration. */
     private @Nullable RouterConfig reloaded;
 
-    /** What the last start said, or what ended the part. */
+    /** Why the last start or the part failed; null after a successful start. */
     private volatile @Nullable String refusal;
 
-    /** @param maker makes a new one, not started */
+    /** @param maker creates an unstarted part */
     SourcePart(String source, Duration againAfter, Supplier<Part> maker) {
         this.source = source;
         this.maker = maker;
@@ -54,14 +54,14 @@ final class SourcePart {
         return Optional.ofNullable(refusal);
     }
 
-    /** Starts it. One that will not is an error in the log and in the health, and nobody else's matter. */
+    /** Starts the part. A failure is logged and reported in the health, but not thrown. */
     void start() {
         start(part());
     }
 
     /**
-     * If it has given up, makes another one and starts that. Until it has started the health says what it said before. Throws nothing:
-     * the next try must come, of this one and of the others.
+     * Replaces the part if it has failed. The health reports the old failure until the replacement has started. Does
+     * not throw, because that would end the restart loop of all sources.
      */
     void startAgain() {
         Part before = part();
@@ -70,10 +70,10 @@ final class SourcePart {
             if (now.state() != State.FAILED) {
                 return;
             }
-            // It has said so itself.
+            // The part has already logged this failure.
             refusal = now.detail();
         }
-        // First, so that it lets go of what the next one takes.
+        // Close first, to release the resources that the replacement needs.
         try {
             before.close();
         } catch (RuntimeException bug) {
@@ -107,7 +107,7 @@ final class SourcePart {
             starting.start();
             refusal = null;
             if (before != null && !isClosed()) {
-                LOG.info("The {} of source {} is not refused any more", starting.name(), source);
+                LOG.info("The {} of source {} has restarted", starting.name(), source);
             }
         } catch (StartRefused refused) {
             refused(starting, String.valueOf(refused.getMessage()));
@@ -119,7 +119,7 @@ final class SourcePart {
     private void refused(Part which, String text) {
         if (isNews(refusal, text)) {
             LOG.error(
-                    "The {} of source {} is refused, the others go on; it is tried again every {} s: {}",
+                    "The {} of source {} refused to start, other sources continue; retrying every {} s: {}",
                     which.name(),
                     source,
                     againAfter.toSeconds(),
@@ -129,9 +129,9 @@ final class SourcePart {
     }
 
     private void failed(Part which, RuntimeException bug) {
-        // One that was closed before it was started throws, too.
+        // A part that was closed before its start also throws.
         if (isNews(refusal, bug.toString()) && !isClosed()) {
-            LOG.error("The {} of source {} has a bug, the others go on", which.name(), source, bug);
+            LOG.error("The {} of source {} failed unexpectedly, other sources continue", which.name(), source, bug);
         }
         refusal = bug.toString();
     }
@@ -157,7 +157,7 @@ final class SourcePart {
         reloaded = changed;
     }
 
-    /** Also while it starts: a part's start ends when the part is closed. */
+    /** Closes the part, which also aborts a start in progress. */
     void close() {
         Part last;
         synchronized (this) {

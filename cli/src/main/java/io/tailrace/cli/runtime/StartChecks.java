@@ -24,10 +24,13 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs the steps of a start that need no server, and collects their refusals. Routes are checked when the file is read. Single use. */
+/**
+ * Runs the startup checks that need no server connection, and collects their problems. Routes are checked when the file
+ * is read. Single use.
+ */
 public final class StartChecks {
 
-    /** A refusal begins with the key that it is about, if there is one. */
+    /** Splits a refusal message into its leading configuration key and the rest. */
     private static final Pattern KEY = Pattern.compile("([a-z]+\\.[^\\s:]+|handlers):? (.*)");
 
     private final Path file;
@@ -49,11 +52,11 @@ public final class StartChecks {
     }
 
     /**
-     * Checks these parts.
+     * Checks that the given parts could start.
      *
-     * @param onThisMachine whether certificate files, state directory and handler jars are checked too
-     * @return the handlers that were loaded for it
-     * @throws ConfigRefused with all problems
+     * @param onThisMachine whether to also check certificate files, the state directory and handler jars
+     * @return the handlers loaded during the check
+     * @throws ConfigRefused with all problems found
      */
     public HandlerJars require(Set<PartName> parts, boolean onThisMachine) {
         List<Problem> ofKafka = parts.contains(PartName.ROUTER)

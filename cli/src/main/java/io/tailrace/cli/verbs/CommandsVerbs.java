@@ -25,10 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code commands}: what is scheduled, runs, is done or dead. */
+/** The {@code commands} verbs, which inspect and change rows of the command table. */
 @Command(
         name = "commands",
-        description = "Commands: count, list, show and change them.",
+        description = "Count, list, show and change commands.",
         subcommands = {
             CommandsVerbs.CountVerb.class,
             CommandsVerbs.ListVerb.class,
@@ -49,13 +49,13 @@ public final class CommandsVerbs extends Verb.Group {
             name = "count",
             description = {
                 "Count commands by state.",
-                "pending is the sum of due, scheduled and blocked: blocked ones may run but for an earlier one of their key that waits, or because",
-                "their name is held."
+                "pending is the sum of due, scheduled and blocked. A blocked command waits behind an earlier command of its key,",
+                "or its name is paused."
             },
             footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
         private @Nullable String name;
 
         @Override
@@ -75,14 +75,14 @@ public final class CommandsVerbs extends Verb.Group {
 
     @Command(
             name = "list",
-            description = "List commands, the youngest first, without their payloads.",
+            description = "List commands, newest first, without their payloads.",
             footer = {
                 "  tailrace commands list --status dead",
                 "  tailrace commands list --name billing.charge-card --key customer-7 -o json"
             })
     static final class ListVerb extends Verb.OnOneSource {
 
-        /** Characters of a last error. */
+        /** In characters. */
         private static final int MOST_OF_ERROR = 200;
 
         private static final String DEFAULT_LIMIT = "100";
@@ -90,17 +90,17 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(names = "--status", paramLabel = "<status>", description = "pending, completed, dead or cancelled.")
         private @Nullable Status status;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
         private @Nullable String name;
 
-        @Option(names = "--key", paramLabel = "<key>", description = "Of this ordering key.")
+        @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")
         private @Nullable String key;
 
         @Option(
                 names = "--limit",
                 paramLabel = "<n>",
                 defaultValue = DEFAULT_LIMIT,
-                description = "At most so many (default: " + DEFAULT_LIMIT + ", most: " + Commands.MOST_LISTED + ").")
+                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most " + Commands.MOST_LISTED + ").")
         private int limit;
 
         @Override
@@ -114,12 +114,12 @@ public final class CommandsVerbs extends Verb.Group {
                             .toList(),
                     "no commands");
             if (found.size() == limit && !output.isJson()) {
-                err().println("only the youngest " + limit + " are listed; --limit shows more");
+                err().println("only the newest " + limit + " are listed; --limit shows more");
             }
             return Exit.DONE;
         }
 
-        /** Why it failed, or what it waits for; {@code commands show} has all of it. */
+        /** Shortens an error for the list. {@code commands show} prints the full text. */
         private static String firstLine(String error) {
             String line = error.lines().findFirst().orElse("");
             return line.length() <= MOST_OF_ERROR ? line : line.substring(0, MOST_OF_ERROR - 1) + "…";
@@ -144,10 +144,10 @@ public final class CommandsVerbs extends Verb.Group {
             footer = {"  tailrace commands show 0190b7a0-0000-7000-8000-000000000001 --payload"})
     static final class ShowVerb extends Verb.OnOneSource {
 
-        @Parameters(paramLabel = "<id>", description = "The command.")
+        @Parameters(paramLabel = "<id>", description = "The command id.")
         private UUID id;
 
-        @Option(names = "--payload", description = "Print the payload too, without its secrets.")
+        @Option(names = "--payload", description = "Also print the payload, with secrets redacted.")
         private boolean payload;
 
         @Override
@@ -173,13 +173,13 @@ public final class CommandsVerbs extends Verb.Group {
         }
     }
 
-    /** A verb that changes commands by a function of their schema, and prints what it answered for each. */
+    /** Base class of verbs that call an SQL function for each command id and print its outcome. */
     abstract static class ChangeVerb extends Verb.OnOneSource {
 
-        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The commands.")
+        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The command ids.")
         private List<UUID> ids;
 
-        @Option(names = "--dry-run", description = "Say what would be answered; nothing is changed.")
+        @Option(names = "--dry-run", description = "Roll the change back, and print would-be-ok or the obstacle.")
         private boolean dryRun;
 
         abstract Answer act(Commands commands, UUID id);
@@ -206,7 +206,7 @@ public final class CommandsVerbs extends Verb.Group {
 
     @Command(
             name = "cancel",
-            description = "Cancel pending commands. One that runs now is not touched: the answer is running.",
+            description = "Cancel pending commands. A running command is unchanged, and its outcome is \"running\".",
             footer = {"  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001"})
     static final class CancelVerb extends ChangeVerb {
 
@@ -230,7 +230,7 @@ public final class CommandsVerbs extends Verb.Group {
 
     @Command(
             name = "reschedule",
-            description = "Make pending commands due at another instant.",
+            description = "Change the due time of pending commands.",
             footer = {
                 "  tailrace commands reschedule 0190b7a0-0000-7000-8000-000000000001 --at 2030-01-01T09:00:00+01:00"
             })
@@ -240,7 +240,7 @@ public final class CommandsVerbs extends Verb.Group {
                 names = "--at",
                 required = true,
                 paramLabel = "<instant>",
-                description = "With its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
+                description = "The due time with its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
         private OffsetDateTime at;
 
         @Override
@@ -251,7 +251,7 @@ public final class CommandsVerbs extends Verb.Group {
 
     @Command(
             name = "requeue",
-            description = "Bring dead commands back, each with a full new budget; what dlq replay does for commands.",
+            description = "Make dead commands pending again and reset their attempts, as `dlq replay` does.",
             footer = {"  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
     static final class RequeueVerb extends ChangeVerb {
 
@@ -264,8 +264,8 @@ public final class CommandsVerbs extends Verb.Group {
     @Command(
             name = "purge",
             description = {
-                "Delete commands that are completed or cancelled, before retention.done would.",
-                "What the engine has not read stays, and a cancelled one until the time it was scheduled for."
+                "Delete completed and cancelled commands before retention.done expires.",
+                "Keeps rows that the engine has not read, and cancelled commands until their scheduled time."
             },
             footer = {
                 "  tailrace commands purge --older-than 24h --dry-run",
@@ -278,13 +278,13 @@ public final class CommandsVerbs extends Verb.Group {
                 required = true,
                 paramLabel = "<time>",
                 converter = Hours.class,
-                description = "Done for at least so long, such as 24h or 7d; 1h or more.")
+                description = "Minimum time since the command finished, such as 24h or 7d; at least 1h.")
         private Duration age;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Of this name; billing.* for all that begin so.")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
         private @Nullable String name;
 
-        @Option(names = "--dry-run", description = "Count what would be deleted; nothing is.")
+        @Option(names = "--dry-run", description = "Count the commands without deleting them.")
         private boolean dryRun;
 
         @Override
@@ -296,17 +296,17 @@ public final class CommandsVerbs extends Verb.Group {
                     .purge(Optional.ofNullable(name), age, dryRun)
                     .orElseThrow(
                             () -> new VerbFailed(
-                                    "the engine does not confirm that it has read what was written: nothing was deleted; see tailrace status"));
+                                    "the engine has not confirmed that it captured the latest rows, so nothing was deleted; see tailrace status"));
             output.one(new Row().with(dryRun ? "wouldDelete" : "deleted", rows));
             return Exit.DONE;
         }
 
-        /** {@code 36h} or {@code 2d}. */
+        /** Parses an age such as {@code 36h} or {@code 2d}. */
         static final class Hours implements CommandLine.ITypeConverter<Duration> {
             @Override
             public Duration convert(String text) {
                 if (!text.matches("[0-9]{1,6}[hd]")) {
-                    throw new CommandLine.TypeConversionException("'" + text + "' is no time such as 24h or 7d");
+                    throw new CommandLine.TypeConversionException("'" + text + "' is not a duration such as 24h or 7d");
                 }
                 long amount = Long.parseLong(text.substring(0, text.length() - 1));
                 return text.endsWith("d") ? Duration.ofDays(amount) : Duration.ofHours(amount);

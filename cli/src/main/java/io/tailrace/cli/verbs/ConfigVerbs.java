@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code config}: the configuration file and its reference page. */
+/** The {@code config} verbs, which validate a configuration file and print the reference of its keys. */
 @Command(
         name = "config",
         description = "Check a configuration file, or print the reference of its keys.",
@@ -30,7 +30,7 @@ public final class ConfigVerbs extends Verb.Group {
     @Command(
             name = "check",
             description =
-                    "Name everything in a configuration that a start on this machine would refuse. Connects to nothing.",
+                    "Report the configuration problems that would prevent a start on this machine. Opens no connections, and " + "does not test http.port or libraries that a handler loads later.",
             footer = {"  tailrace config check --config tailrace.yml"})
     static final class CheckVerb extends Verb.WithOutput {
 
@@ -43,7 +43,7 @@ public final class ConfigVerbs extends Verb.Group {
         @Option(
                 names = "--file-only",
                 description =
-                        "Leave out certificates, state directory and handler jars: the file is for another machine.")
+                        "Skip certificates, state directory and handler jars, to check a file for another machine.")
         private boolean fileOnly;
 
         @Override

@@ -32,18 +32,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code db}: tables, functions, publication and slot. */
+/** The {@code db} verbs, which install and check the tables, functions, publication and replication slot. */
 @Command(
         name = "db",
-        description = "The database side: tables, functions, publication and slot.",
+        description = "Install and check tables, functions, publication and slot.",
         subcommands = {DbVerbs.MigrateVerb.class, DbVerbs.ScriptVerb.class, DbVerbs.CheckVerb.class})
 public final class DbVerbs extends Verb.Group {
 
     @Command(
             name = "migrate",
             description = {
-                "Bring the database to this release: tables, functions, publication, slot, owner, grants, in this order.",
-                "Does nothing that is done already, and refuses tables that are not as expected."
+                "Install or upgrade tables, functions, publication, slot, owner and grants, in this order.",
+                "Skips completed steps, and refuses tables with an unexpected definition."
             },
             footer = {
                 "  tailrace db migrate --config tailrace.yml --grant-to shop_app",
@@ -70,7 +70,7 @@ public final class DbVerbs extends Verb.Group {
                     if (prefix.isEmpty()) {
                         throw refused;
                     }
-                    // The others are brought as far as they go: each is a database of its own.
+                    // The databases are independent, so continue with the next one.
                     err().println("Refused: " + prefix + refused.getMessage());
                     exit = Exit.REFUSED;
                 }
@@ -102,7 +102,7 @@ public final class DbVerbs extends Verb.Group {
                             prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
                 }
                 if (!report.changed() && !partitioned) {
-                    out.println(prefix + "everything stands already");
+                    out.println(prefix + "the database is up to date");
                 }
                 report.notes().forEach(note -> err.println("note: " + prefix + note));
                 if (schema.scope() == Scope.ALL && one.outbox().mode() == OutboxMode.TABLE) {
@@ -115,11 +115,11 @@ public final class DbVerbs extends Verb.Group {
                                 .isPresent();
             }
             if (!started) {
-                return Exit.DONE; // There is no position yet that the slot could contradict.
+                return Exit.DONE; // No position is stored yet to compare with the slot.
             }
             List<String> refusals = engineRefusals(config, one, err);
             refusals.forEach(
-                    refusal -> err.println(prefix + "The schema stands, but an engine would be refused: " + refusal));
+                    refusal -> err.println(prefix + "The schema is up to date, but the engine would refuse to start: " + refusal));
             return refusals.isEmpty() ? Exit.DONE : Exit.FAILED;
         }
     }
@@ -127,7 +127,7 @@ public final class DbVerbs extends Verb.Group {
     @Command(
             name = "script",
             description =
-                    "Print what `db migrate` does to an empty database, as plain SQL for psql. Connects to nothing.",
+                    "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
             footer = {"  tailrace db script --only inbox > inbox.sql"})
     static final class ScriptVerb extends Verb {
 
@@ -156,7 +156,7 @@ public final class DbVerbs extends Verb.Group {
     @Command(
             name = "check",
             description = {
-                "Name each difference between the database and what this release expects, and what an engine would be refused for.",
+                "Report differences from the expected schema, and problems that would prevent an engine start.",
                 "Changes nothing."
             })
     static final class CheckVerb extends Verb.OnOneSource {
@@ -191,7 +191,7 @@ public final class DbVerbs extends Verb.Group {
                                 .with("actual", "refused")
                                 .with("fix", refusal)));
             }
-            output.list(rows, "the database is as this release expects it");
+            output.list(rows, "the database matches this release");
             return rows.isEmpty() ? Exit.DONE : Exit.FAILED;
         }
 
@@ -205,7 +205,7 @@ public final class DbVerbs extends Verb.Group {
         }
     }
 
-    /** Which part of the schema, and for whom. */
+    /** Options that select the part of the schema and the roles to grant access to. */
     static class SchemaOptions {
 
         enum Part {
@@ -215,21 +215,21 @@ public final class DbVerbs extends Verb.Group {
         @Option(
                 names = "--only",
                 paramLabel = "<part>",
-                description = "inbox: only what a handler's own database needs; no publication, no slot.")
+                description = "inbox: only the objects that a handler's own database needs, without publication and slot.")
         private @Nullable Part only;
 
         @Option(
                 names = "--grant-to",
                 paramLabel = "<role>",
-                description = "Roles of applications, comma-separated: they get INSERT and EXECUTE and nothing else.")
+                description = "Application roles, comma-separated. They are granted only INSERT and EXECUTE.")
         private String roles = "";
 
         @Option(
                 names = "--grant-insert-to",
                 paramLabel = "<role>",
                 description = {
-                    "Roles that insert rows and handle no events, comma-separated: as --grant-to, without the inbox,",
-                    "in which the others can note events of any subscription as handled."
+                    "Roles that only insert rows, comma-separated. Like --grant-to, but without inbox access,",
+                    "which lets a role mark events of any subscription as handled."
                 })
         private String writers = "";
 
@@ -247,7 +247,7 @@ public final class DbVerbs extends Verb.Group {
 
         @Option(
                 names = "--partition-outbox",
-                description = "Make the outbox a table that is partitioned by occurred_at, with a DEFAULT partition.")
+                description = "Partition the outbox by occurred_at, with a DEFAULT partition.")
         private boolean partitionOutbox;
 
         boolean partitionsOutbox() {
@@ -255,7 +255,10 @@ public final class DbVerbs extends Verb.Group {
         }
     }
 
-    /** Why an engine would not start. Prints a note about what cannot be checked without Kafka or through a pooler. */
+    /**
+     * Returns the reasons why an engine would not start. Prints a note if checks are skipped because Kafka is
+     * unreachable or the connection uses a pooler.
+     */
     private static List<String> engineRefusals(ConfigOption file, TailraceConfig config, PrintWriter err)
             throws SQLException {
         EngineOperations engine = new EngineOperations(config);

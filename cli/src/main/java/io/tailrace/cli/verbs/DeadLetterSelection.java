@@ -16,40 +16,39 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options by which dead letters are chosen. Lists are comma-separated; blanks and commas too many do no harm. */
+/** The command-line options that filter dead letters. Lists are comma-separated; extra spaces and commas are ignored. */
 final class DeadLetterSelection {
 
     @Option(
             names = {"--channel", "--of"},
             paramLabel = "<channel>",
-            description = "events, commands and names of subscriptions, comma-separated (default: all).")
+            description = "events, commands or subscription names, comma-separated (default: all).")
     private @Nullable String of;
 
     @Option(
             names = "--id",
             paramLabel = "<row id>",
-            description = "These row ids or letter ids; comma-separated, or given more than once.")
+            description = "Only these row ids or letter ids; comma-separated or repeated.")
     private List<String> ids = List.of();
 
-    @Option(names = "--reason", paramLabel = "<reason>", description = "Parked for this reason, such as no-route.")
+    @Option(names = "--reason", paramLabel = "<reason>", description = "Only this reason, such as no-route.")
     private @Nullable String reason;
 
     @Option(
             names = "--name",
             paramLabel = "<name>",
-            description = "Of this event or command name; sales.* for all that begin so.")
+            description = "Only this event or command name, or a prefix such as sales.*")
     private @Nullable String name;
 
-    @Option(names = "--key", paramLabel = "<key>", description = "Of this ordering key.")
+    @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")
     private @Nullable String key;
 
-    @Option(names = "--limit", paramLabel = "<n>", description = "At most so many of each, the first in order.")
+    @Option(names = "--limit", paramLabel = "<n>", description = "Only the first <n> dead letters of each channel.")
     private int limit = Integer.MAX_VALUE;
 
     @Mixin
     private final WindowOptions times = new WindowOptions();
 
-    /** Whose dead letters. */
     List<String> of(TailraceConfig config) {
         List<String> all = everyX(config);
         List<String> wanted = of == null ? all : ConfigOption.items(of);
@@ -61,17 +60,15 @@ final class DeadLetterSelection {
         return wanted;
     }
 
-    /** Whether those of commands may be among them, before the configuration is read. */
+    /** Can be called before the configuration is read. */
     boolean mayBeOfCommands() {
         return of == null || ConfigOption.items(of).contains(Topics.COMMANDS);
     }
 
-    /** Whether one kind alone was asked for. */
     boolean isOfOne() {
         return of != null && ConfigOption.items(of).size() == 1;
     }
 
-    /** Events, commands, and the subscriptions. */
     static List<String> everyX(TailraceConfig config) {
         return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
                 .toList();
@@ -97,14 +94,14 @@ final class DeadLetterSelection {
         }
         Set<String> rows = new HashSet<>(ConfigOption.items(String.join(",", ids)));
         if (!ids.isEmpty() && rows.isEmpty()) {
-            // An empty list that were read as "no condition" would select everything.
-            throw new UsageError("--id names no row");
+            // An empty id set means no filter, and would select every dead letter.
+            throw new UsageError("--id is empty");
         }
         return new Selection(rows, checkedReason(), given(name, "--name"), Optional.ofNullable(key), limit)
                 .failedIn(times.window());
     }
 
-    /** As far as can be told without the configuration. */
+    /** Checks only the syntax, which needs no configuration. */
     private static boolean mayBe(String x) {
         return x.equals(Topics.EVENTS) || x.equals(Topics.COMMANDS) || Topics.isSubscriptionName(x);
     }

@@ -22,12 +22,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code dlq list}: dead letters, rows of a key in order. */
+/** The {@code dlq list} verb, which lists dead letters, in order within each key. */
 @Command(
         name = "list",
         description = {
             "List dead letters, without their payloads.",
-            "\"halts\": the key stops at this one, and so many newer rows wait until it is replayed, skipped or discarded."
+            "If a dead letter stops its key, \"halts\" is the number of newer rows that wait until it is replayed, " + "skipped or discarded. --since and --until refer to the last failure."
         },
         footer = {
             "  tailrace dlq list",
@@ -44,14 +44,14 @@ final class DlqListVerb extends Verb.WithOutput {
     @Option(
             names = "--after",
             paramLabel = "<mark>",
-            description = "The next page, as the one before said; with --channel and the same --limit.")
+            description = "The cursor printed with the previous page; use with --channel and the same --limit.")
     private @Nullable String after;
 
     @Override
     public Integer call() {
         var asked = selection.selection();
         if (after != null && !selection.isOfOne()) {
-            throw new UsageError("--after goes on with one kind: say which with --channel");
+            throw new UsageError("--after requires a single channel: select one with --channel");
         }
         TailraceConfig read = config.readReaching(Server.KAFKA);
         List<String> of = selection.of(read);
@@ -78,12 +78,12 @@ final class DlqListVerb extends Verb.WithOutput {
         return Exit.DONE;
     }
 
-    /** A blank must not be taken for an answer. */
+    /** Without this warning, an empty "halts" cell would suggest that the key is not stopped. */
     static void tell(Output output, Halts halts) {
         if (!halts.isComplete()) {
             output.err()
                     .println(
-                            "not all that waits, or not every table, could be seen: more keys may stop than \"halts\" shows");
+                            "some waiting rows or tables could not be read: more keys may be stopped than \"halts\" shows");
         }
     }
 

@@ -36,17 +36,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code dlq show}: the whole trail of one row. */
+/** The {@code dlq show} verb, which prints the failure details and headers of one row's dead letters. */
 @Command(
         name = "show",
-        description = "Show one dead letter with its whole trail.",
+        description = "Show one dead letter with its failure details and headers.",
         footer = {
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001",
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001 --payload"
         })
 final class DlqShowVerb extends Verb.WithOutput {
 
-    /** Headers that hold milliseconds since 1970. */
+    /** Headers that contain epoch milliseconds. */
     private static final Set<String> INSTANTS =
             Set.of(HeaderName.NOT_BEFORE.key(), HeaderName.FAILED_AT.key(), HeaderName.FIRST_FAILED_AT.key());
 
@@ -57,7 +57,7 @@ final class DlqShowVerb extends Verb.WithOutput {
     @SuppressWarnings("NullAway.Init") // by picocli
     private String rowId;
 
-    @Option(names = "--payload", description = "Print the payload too, without its secrets.")
+    @Option(names = "--payload", description = "Also print the payload, with secrets redacted.")
     private boolean payload;
 
     @Override
@@ -72,7 +72,7 @@ final class DlqShowVerb extends Verb.WithOutput {
             throw new VerbFailed("no dead letter of row " + rowId);
         }
         for (DeadLetter letter : found) {
-            // One by one: several subscriptions may have a letter of one event.
+            // Query each separately, because several subscriptions may have a dead letter for the same event.
             Halts halts = deadLetters.halts(List.of(letter));
             output.one(row(
                     letter, halts.at(letter), secretsOf(letter, read.redact().secrets())));
@@ -81,7 +81,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         return Exit.DONE;
     }
 
-    /** It may have been written before they were named. */
+    /** Returns the paths to redact. The dead letter may have been written before they were configured. */
     private static SecretPaths secretsOf(DeadLetter letter, Secrets secrets) {
         return letter.x().equals(Topics.COMMANDS) ? secrets.ofCommand(letter.name()) : secrets.ofEvent(letter.name());
     }
@@ -115,7 +115,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         return value == null ? null : value.utf8();
     }
 
-    /** As it stands in the record; an instant with its milliseconds spelt out. */
+    /** Returns the header value, with the ISO 8601 form added for timestamps. */
     private static @Nullable String readable(Headers.Entry entry) {
         String value = value(entry);
         if (value == null || !INSTANTS.contains(entry.key()) || !value.matches("\\d{1,15}")) {
@@ -124,7 +124,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         return "%s (%s)".formatted(Instant.ofEpochMilli(Long.parseLong(value)), value);
     }
 
-    /** Text as it is; what is not UTF-8 as {@code \x} and hex. */
+    /** Decodes UTF-8. Other bytes are shown as {@code \x} followed by hex digits. */
     private static String text(Bytes value) {
         try {
             return StandardCharsets.UTF_8

@@ -25,10 +25,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code dlq}: what is parked, why, and the way back. */
+/** The {@code dlq} verbs, which list, show, replay, skip and discard dead letters. */
 @Command(
         name = "dlq",
-        description = "Dead letters: what is parked, why, and the way back.",
+        description = "List, show, replay, skip and discard dead letters.",
         subcommands = {
             DlqListVerb.class,
             DlqShowVerb.class,
@@ -41,8 +41,8 @@ public final class DlqVerbs extends Verb.Group {
     @Command(
             name = "replay",
             description = {
-                "Bring dead letters back, rows of a key in order, each with a full new budget.",
-                "May be interrupted and run again: no row is replayed twice. Mend the cause first."
+                "Deliver dead letters again, in order within each key, with their attempts reset.",
+                "Fix the cause first. Safe to interrupt and repeat: no row is replayed twice. Malformed rows are refused."
             },
             footer = {
                 "  tailrace dlq replay --reason no-route --dry-run",
@@ -50,22 +50,27 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq replay --channel billing --reason retries-exhausted",
                 "  tailrace dlq replay --all",
                 "",
-                "\"replayed\" says that the row is on its way again. How it ends is seen at its destination, in `tailrace commands show`,",
-                "or here again if it fails anew. \"cleared\" says that nothing is left to run: the command is gone, completed or cancelled, and",
-                "only its letter was taken away. \"newer\" is how many newer rows of the key were delivered meanwhile; with a plus, at least so many."
+                "Outcomes:",
+"  replayed          Sent again. Check the destination, `tailrace commands show` or `tailrace dlq list`.",
+"  cleared           The command is deleted, completed or cancelled. Only its dead letter was removed.",
+"  already-requeued  The command is already pending.",
+"  newer-delivered   --strict kept the dead letter.",
+"",
+"\"newer\" counts the newer rows of the key that were delivered; a plus marks a lower bound.",
+"--since and --until refer to the last failure."
             })
     static final class ReplayVerb extends ChangeVerb {
 
         @Mixin
         private final DeadLetterSelection selection = new DeadLetterSelection();
 
-        @Option(names = "--all", description = "Every dead letter: must be said when nothing else is.")
+        @Option(names = "--all", description = "Replay all dead letters. Required if no filter is given.")
         private boolean all;
 
         @Option(
                 names = "--strict",
                 description =
-                        "Leave a row where it is if newer rows of its key were delivered, or commands of it done, meanwhile.")
+                        "Keep a dead letter if newer rows of its key have been delivered or run.")
         private boolean strict;
 
         @Mixin
@@ -76,7 +81,7 @@ public final class DlqVerbs extends Verb.Group {
             Selection asked = selection.selection();
             if (selection.isEverything() && !all && !dryRun) {
                 throw new UsageError(
-                        "say which dead letters (--id, --reason, --name, --key, --since, --until, --limit), or --all");
+                        "select dead letters with --id, --reason, --name, --key, --since, --until or --limit, or use --all");
             }
             TailraceConfig read = selection.mayBeOfCommands()
                     ? config.readReaching(Server.KAFKA, Server.POSTGRES)
@@ -92,39 +97,43 @@ public final class DlqVerbs extends Verb.Group {
     @Command(
             name = "skip",
             description = {
-                "Let keys go on that stop at a dead letter (on-dead-letter: halt-key): the newer rows are delivered or run, in order.",
-                "The dead letter stays. It can be replayed later, and then comes behind what has gone on; or be discarded."
+                "Let stopped keys (on-dead-letter: halt-key) continue past their dead letters. The newer rows follow in order.",
+                "The dead letter is kept. It can be discarded, or replayed later, after the newer rows."
             },
             footer = {
                 "  tailrace dlq skip 0190b7a0-0000-7000-8000-000000000001 --dry-run",
                 "  tailrace dlq skip 0190b7a0-0000-7000-8000-000000000001 --why 'booked by hand'",
                 "",
-                "`tailrace dlq list` shows in the column \"halts\" how many rows wait behind a dead letter at which a key stops.",
-                "\"skipped\" says of a command that its table lets the key go on; of an event of a subscription that its table does and the",
-                "router was told; of any other event that the router was told. If the row is no more the head of its key by then, the",
-                "router does nothing, and its log says so. The operations topic keeps who did it and why."
+                "Outcomes:",
+"  skipped     The table was updated (commands), the router was notified (events), or both (subscriptions).",
+"              If the row is no longer the head of its key, the router logs and ignores the request.",
+"  not-halted  The row is not the head of a stopped key.",
+"  not-found   The row does not exist, or its source is not configured.",
+"",
+"The \"halts\" column of `tailrace dlq list` shows how many rows wait behind a dead letter.",
+"--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             })
     static final class SkipVerb extends NamedLetters {
 
         @Override
         public Integer call() {
             check();
-            // Of events only the router is told; the database of any other is reached when it is needed.
+            // Skipping an event needs only Kafka. Other channels connect to their database on demand.
             TailraceConfig read = config.readReaching(Server.KAFKA);
-            return each(read, "no keys to let go on", new DeadLetters(read)::skip);
+            return each(read, "no dead letters to skip", new DeadLetters(read)::skip);
         }
     }
 
     @Command(
             name = "discard",
             description = {
-                "Take dead letters away for good, such as those of rows that were inserted anew.",
-                "A key that stops at one (on-dead-letter: halt-key) goes on, unless it stops at another one before it. The row of a command that",
-                "is dead is cancelled first: nothing can requeue it any more. The operations topic keeps who did it and why."
+                "Delete dead letters permanently.",
+                "A stopped key (on-dead-letter: halt-key) continues, unless an earlier dead letter stops it. A dead " + "command is cancelled first and cannot be requeued. A pending command keeps its dead letter.",
+                "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             },
             footer = {
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --dry-run",
-                "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted anew'"
+                "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted again'"
             })
     static final class DiscardVerb extends NamedLetters {
 
@@ -136,7 +145,7 @@ public final class DlqVerbs extends Verb.Group {
         }
     }
 
-    /** A verb for dead letters that are named one by one or selected by time. */
+    /** Base class of verbs that select dead letters by id or by failure time. */
     abstract static class NamedLetters extends ChangeVerb {
 
         @Parameters(
@@ -154,19 +163,20 @@ public final class DlqVerbs extends Verb.Group {
         /** Refuses a command line that selects nothing, before any server is contacted. */
         void check() {
             if (times.window().equals(TimeWindow.ALWAYS) && rowIds.isEmpty()) {
-                throw new UsageError("say which dead letters: '<row id>', --since or --until");
+                throw new UsageError("select dead letters with '<row id>', --since or --until");
             }
         }
 
-        /** What is done to those of one {@code x} that are selected. */
+        /** An action on the selected dead letters of one channel. */
         interface Act {
             Replay.Report to(String x, Selection selected, Replay.Order order);
         }
 
         /**
-         * Does it, and lists what came of it, also of what was done before something failed.
+         * Applies the action to all channels and prints the outcomes. An id that was not processed makes the verb fail.
          *
-         * @param nothing what is said when there was no such letter
+         * @param nothing printed if no dead letter matches
+         * @return the exit code
          */
         int each(TailraceConfig read, String nothing, Act act) {
             Selection selected = Selection.ofRows(new LinkedHashSet<>(rowIds))
@@ -183,20 +193,20 @@ public final class DlqVerbs extends Verb.Group {
                 return report;
             });
             for (String rowId : missing) {
-                err().println("no dead letter of row " + rowId + " was looked at");
+                err().println("no dead letter of row " + rowId + " was processed");
                 exit = Exit.FAILED;
             }
             return exit;
         }
     }
 
-    /** A verb that changes dead letters and lists the outcome of each. */
+    /** Base class of verbs that change dead letters and print the outcome of each. */
     abstract static class ChangeVerb extends Verb.WithOutput {
 
         @Mixin
         final SomeSourcesOption config = new SomeSourcesOption();
 
-        @Option(names = "--dry-run", description = "Say what would be done; nothing at all is written.")
+        @Option(names = "--dry-run", description = "Print the expected outcomes without changing anything.")
         boolean dryRun;
 
         /** Runs the action on each channel. If it throws, the outcomes of earlier channels are still listed. */
@@ -222,15 +232,13 @@ public final class DlqVerbs extends Verb.Group {
         private int tell(String x, Replay.Report report) {
             if (report.ending() == Ending.FENCED) {
                 err().println(
-                                ("Another operator took over the dead letters of %s: %d rows were done here, the other %d are"
-                                                + " theirs now. Nothing is done twice.")
+                                ("Another operator took over the dead letters of %s: %d rows were processed here, and %d are left to that " + "operator. No row is processed twice.")
                                         .formatted(x, report.rows().size(), report.remaining()));
                 return Exit.FAILED;
             }
             if (report.ending() == Ending.FAILED) {
                 err().println(
-                                ("%s: %s, as below; then it failed: %s. Of the other %d nothing is known to be done. Run it again: no"
-                                                + " row is done twice.")
+                                ("%s: %s (listed below), then the operation failed: %s. The outcome of the other %d rows is unknown. Run " + "it again: no row is processed twice.")
                                         .formatted(x, counts(report), report.because(), report.remaining()));
                 return Exit.FAILED;
             }

@@ -20,10 +20,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code engine}: what stands in the way of an engine, and the way out. */
+/** The {@code engine} verbs, which check whether the CDC engine can start and recover it after a gap in capture. */
 @Command(
         name = "engine",
-        description = "The engine: whether it would start, and the way out when it would not.",
+        description = "Check whether the engine can start, or recover from a gap in capture.",
         subcommands = {EngineVerbs.CheckVerb.class, EngineVerbs.RecoverVerb.class})
 @SuppressWarnings("NullAway.Init") // by picocli
 public final class EngineVerbs extends Verb.Group {
@@ -31,8 +31,8 @@ public final class EngineVerbs extends Verb.Group {
     @Command(
             name = "check",
             description = {
-                "Say what an engine would be refused for, if it were started now: slot, position, publication, server.",
-                "Changes nothing; can be asked while an engine runs."
+                "Report problems of slot, position, publication or server that would prevent an engine start.",
+                "Changes nothing, and is safe while an engine runs."
             })
     static final class CheckVerb extends Verb.OnOneSource {
 
@@ -57,54 +57,53 @@ public final class EngineVerbs extends Verb.Group {
     @Command(
             name = "recover",
             description = {
-                "Bring slot and position to where an engine can start again, after a start was refused because rows may have been",
-                "captured by nobody. Stop all engines of the slot first, or let them be refused. May be killed and run again: no row is",
-                "published twice."
+                "Repair slot and position after an engine refused to start because rows may not have been captured.",
+                "First stop all engines of the slot, unless they already refuse to start.",
+                "Safe to interrupt and repeat: no row is published twice."
             },
             footer = {
-                "  tailrace engine recover --from-table --dry-run         how many rows the raw topics lack",
-                "  tailrace engine recover --from-table                   publish them",
+                "  tailrace engine recover --from-table --dry-run    count the rows missing from the raw topics",
+                "  tailrace engine recover --from-table              publish them",
                 "  tailrace engine recover --accept-gap --note 'test data, INC-4711'",
                 "",
-                "--from-table makes a new slot, reads the raw topics to their end, compares them by id with the tables as they were when the",
-                "slot began, and publishes what lacks: events in insert order, then pending commands by created_at and id. What",
-                "commits later comes out of the slot. Both ways leave a line in the operations topic."
+                "--from-table creates a new slot and compares the raw topics by id with the tables as of the slot's creation.",
+                "It publishes the missing rows: events in insert order, then pending commands by created_at and id.",
+                "The slot captures all later commits. Both modes are recorded in the operations topic."
             })
     static final class RecoverVerb extends Verb.OnOneSource {
 
         @ArgGroup(multiplicity = "1")
         private Way way;
 
-        /** One of both. */
+        /** The two mutually exclusive recovery modes. */
         static final class Way {
             @Option(
                     names = "--from-table",
                     required = true,
                     description =
-                            "Publish from the tables what the raw topics lack, by id and number of rows with that id.")
+                            "Publish the table rows that are missing from the raw topics, compared by id and count per id.")
             private boolean fromTable;
 
             @Option(
                     names = "--accept-gap",
                     required = true,
                     description =
-                            "Publish nothing: what was committed in the gap and is not in the raw topics never will be.")
+                            "Publish nothing. Rows of the gap that are missing from the raw topics are never published.")
             private boolean acceptGap;
         }
 
         @Option(
                 names = "--dry-run",
-                description = "Say what would be published; nothing at all is written, the slot stays as it is.")
+                description = "Count the rows to publish, without writing anything or changing the slot.")
         private boolean dryRun;
 
         @Option(
                 names = "--since",
                 paramLabel = "<instant>",
-                description = "Leave out events inserted before, as 2030-01-01T09:00:00+01:00"
-                        + " (default: as far back as the raw topic remembers).")
+                description = "Skip events inserted before this instant, such as 2030-01-01T09:00:00+01:00 (default: as far back as the" + " raw topic retains records).")
         private @Nullable OffsetDateTime since;
 
-        @Option(names = "--note", paramLabel = "<text>", description = "Why, to be kept in the operations topic.")
+        @Option(names = "--note", paramLabel = "<text>", description = "The reason to record in the operations topic.")
         private String note = "";
 
         @Mixin
@@ -136,12 +135,12 @@ public final class EngineVerbs extends Verb.Group {
             row.with(
                     "done",
                     published
-                            ? "published %,d events and %,d commands, and told of %,d commands that wait"
+                            ? "published %,d events and %,d commands, and notified the router of %,d waiting commands"
                                     .formatted(
                                             report.publishedEvents(),
                                             report.publishedCommands(),
                                             report.publishedActs())
-                            : "nothing was published; the gap is noted in the operations topic");
+                            : "nothing was published; the gap is recorded in the operations topic");
             row.with("position", report.position()).with("next", "start the engines");
         }
         output.one(row);
@@ -151,14 +150,14 @@ public final class EngineVerbs extends Verb.Group {
     private static void compared(Row row, Report.Compared both) {
         row.with(
                 "events",
-                "%,d rows, %,d records in the raw topic, %,d rows lack one"
+                "%,d rows, %,d records in the raw topic, %,d rows without a record"
                         .formatted(
                                 both.events().inTable(),
                                 both.rawEvents(),
                                 both.events().lacking()));
         row.with(
                 "commands",
-                "%,d rows pending, %,d records in the raw topic, %,d pending rows lack one"
+                "%,d rows pending, %,d records in the raw topic, %,d pending rows without a record"
                         .formatted(
                                 both.commands().pending(),
                                 both.rawCommands(),

@@ -4,7 +4,7 @@ import io.tailrace.operations.deadletter.Replay;
 import java.util.UUID;
 import picocli.CommandLine.Option;
 
-/** The option {@code --by}: the operator who is recorded with an action. */
+/** The {@code --by} option, which names the operator to record with an action. */
 class OperatorOptions {
 
     @Option(

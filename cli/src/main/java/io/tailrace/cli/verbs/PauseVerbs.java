@@ -25,13 +25,13 @@ final class PauseVerbs {
     @Command(
             name = "paused",
             aliases = "held",
-            description = "List command names that do not run for now: paused, broken, or without a handler.",
+            description = "List command names that are paused by an operator, a circuit breaker or a missing handler.",
             footer = {"  tailrace commands paused"})
     static final class PausedCommands extends Verb.OnOneSource {
 
         @Override
         public Integer call() {
-            output.list(paused(new Pauses(source()), Row::new), "no names are held");
+            output.list(paused(new Pauses(source()), Row::new), "no names are paused");
             return Exit.DONE;
         }
     }
@@ -39,16 +39,16 @@ final class PauseVerbs {
     @Command(
             name = "pause",
             description = {
-                "Stop commands by name. They wait, without using an attempt, until the name is resumed; restarts change nothing.",
-                "Executors hear of it within a second. What runs meanwhile runs to its end."
+                "Pause commands by name. They wait without using attempts until the name is resumed, even across restarts.",
+                "Executors apply the pause within a second. Running handlers finish."
             },
-            footer = {"  tailrace commands pause billing.charge-card --why 'the bank moves'"})
+            footer = {"  tailrace commands pause billing.charge-card --why 'bank maintenance'"})
     static final class PauseCommands extends Verb.OnOneSource {
 
         @Parameters(
                 paramLabel = "<name>",
                 arity = "1..*",
-                description = "The command names, as they stand in the rows.")
+                description = "The exact command names.")
         private List<String> names;
 
         @Mixin
@@ -63,8 +63,8 @@ final class PauseVerbs {
     @Command(
             name = "resume",
             description = {
-                "Let commands of a name run again, whoever stopped them: an operator or, because of what they depend on, Tailrace.",
-                "Executors wake those that waited."
+                "Resume command names that an operator or a circuit breaker paused.",
+                "Executors then dispatch the waiting commands."
             },
             footer = {"  tailrace commands resume billing.charge-card"})
     static final class ResumeCommands extends Verb.OnOneSource {
@@ -72,7 +72,7 @@ final class PauseVerbs {
         @Parameters(
                 paramLabel = "<name>",
                 arity = "1..*",
-                description = "The command names, as they stand in the rows.")
+                description = "The exact command names.")
         private List<String> names;
 
         @Override
@@ -85,7 +85,7 @@ final class PauseVerbs {
             name = "paused",
             aliases = "held",
             description =
-                    "List events of all subscriptions that are not handled for now: paused, broken, or without a handler. * is all events of one.",
+                    "List event names that are paused by an operator, a circuit breaker or a missing handler. * means all " + "events of a subscription.",
             footer = {"  tailrace subscriptions paused"})
     static final class PausedEvents extends Verb.OnOneSource {
 
@@ -97,7 +97,7 @@ final class PauseVerbs {
                 Pauses pauses = Pauses.ofEvents(chosen.source(), subscription);
                 rows.addAll(paused(pauses, () -> new Row().with("subscription", subscription)));
             }
-            output.list(rows, "no events are held");
+            output.list(rows, "no events are paused");
             return Exit.DONE;
         }
     }
@@ -105,12 +105,11 @@ final class PauseVerbs {
     @Command(
             name = "pause",
             description = {
-                "Stop events of a subscription, all of them or by name. They wait, without using an attempt, until they are resumed; restarts"
-                        + " change nothing.",
-                "Executors hear of it within a second. What runs meanwhile runs to its end."
+                "Pause all or some events of a subscription. They wait without using attempts until resumed, even across restarts.",
+                "Executors apply the pause within a second. Running handlers finish."
             },
             footer = {
-                "  tailrace subscriptions pause billing --why 'the bank moves'",
+                "  tailrace subscriptions pause billing --why 'bank maintenance'",
                 "  tailrace subscriptions pause billing sales.order-placed"
             })
     static final class PauseEvents extends Verb.OnOneSource {
@@ -130,8 +129,8 @@ final class PauseVerbs {
     @Command(
             name = "resume",
             description = {
-                "Let events of a subscription be handled again, whoever stopped them: an operator or, because of what they depend on, Tailrace.",
-                "Without a name it takes back a pause of all events; names that are held by themselves stay so. Executors wake those that waited."
+                "Resume events of a subscription that an operator or a circuit breaker paused.",
+                "Without event names, ends only a pause of the whole subscription. Executors then dispatch the waiting events."
             },
             footer = {
                 "  tailrace subscriptions resume billing",
@@ -148,27 +147,23 @@ final class PauseVerbs {
         }
     }
 
-    /** A subscription, and names of its events, or none for all of them. */
+    /** The positional arguments: a subscription and optional event names. */
     static final class OneSubscription {
 
         @Parameters(
                 index = "0",
                 paramLabel = "<subscription>",
-                description = "The subscription, as the configuration names it.")
+                description = "The name of a configured subscription.")
         private String name;
 
         @Parameters(
                 index = "1..*",
                 arity = "0..*",
                 paramLabel = "<event>",
-                description = "Event names, as they stand in the rows (default: all events of the subscription).")
+                description = "The exact event names (default: all events of the subscription).")
         private List<String> events = List.of();
 
-        /**
-         * What is held of it.
-         *
-         * @param config that must know it
-         */
+        /** @throws UsageError if the subscription is not configured */
         Pauses pauses(OneSourceOption config) {
             TailraceConfig chosen = config.readReaching(Server.POSTGRES);
             List<String> known = chosen.subscriptionNames();
@@ -179,7 +174,7 @@ final class PauseVerbs {
             return Pauses.ofEvents(chosen.source(), name);
         }
 
-        /** The names that were given, or what stands for all of them. */
+        /** Returns the given event names, or the wildcard if there are none. */
         List<String> events() {
             return events.isEmpty() ? List.of(RoutePattern.ALL) : events;
         }

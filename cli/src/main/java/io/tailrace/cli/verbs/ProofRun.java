@@ -19,21 +19,24 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-/** Runs a proof in a directory of its own, prints what it has shown, and keeps the directory if that is not well. */
+/**
+ * Base class of the {@code prove} verbs, which run a fault-injection test in a temporary directory and print its
+ * result. The directory is kept if the test fails.
+ */
 abstract class ProofRun extends Verb.WithOutput {
 
-    /** What runs. */
+    /** A fault-injection test that reports progress and can be cancelled. */
     interface Proof {
         Shown run(Path directory, Consumer<String> progress, BooleanSupplier asked) throws IOException, SQLException;
     }
 
     /**
-     * What it has shown.
+     * The result of a proof.
      *
-     * @param json as it is printed, in that order
-     * @param isClean whether all is as promised
-     * @param sentence says so to people
-     * @param findings what is not, in words
+     * @param json the fields to print, in order
+     * @param isClean whether all guarantees held
+     * @param sentence printed on success
+     * @param findings a description of each violation
      */
     record Shown(Map<String, Object> json, boolean isClean, String sentence, List<String> findings) {}
 
@@ -41,15 +44,15 @@ abstract class ProofRun extends Verb.WithOutput {
             names = "--seed",
             paramLabel = "<number>",
             description =
-                    "Of the writers and the moments; printed with the result. It does not fix the machine's timing.")
+                    "Random seed for workload and faults, printed with the result. Timing still varies between runs.")
     private Optional<Long> seed = Optional.empty();
 
-    /** That which was given, or one that nobody has chosen. */
+    /** Returns the given seed, or a random one. */
     long seed() {
         return seed.orElseGet(() -> (long) new Random().nextInt(Integer.MAX_VALUE));
     }
 
-    /** Runs it; the exit code. */
+    /** Runs the proof and returns the exit code. */
     int prove(Proof proof) throws IOException, SQLException {
         Path directory = Files.createTempDirectory("tailrace-proof-");
         PrintWriter err = err();
@@ -62,9 +65,8 @@ abstract class ProofRun extends Verb.WithOutput {
                 if (!isAsked(lifetime)) {
                     throw failed;
                 }
-                // A signal takes servers and children down while the proof still runs; what it then meets is no
-                // finding.
-                err.println("Ended before it was over: nothing is proved.");
+                // A signal also stops the servers and child processes. The resulting errors are not violations.
+                err.println("The proof was interrupted: nothing is proved.");
                 Directories.delete(directory);
                 return Exit.FAILED;
             }

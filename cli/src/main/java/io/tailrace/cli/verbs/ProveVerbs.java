@@ -23,10 +23,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code prove}: promises, tried by force. */
+/** The {@code prove} verbs, which verify the delivery guarantees by injecting faults. */
 @Command(
         name = "prove",
-        description = "For sceptics: break things on purpose, again and again, and count every row afterwards.",
+        description = "Verify the delivery guarantees by injecting faults and then checking every row.",
         subcommands = {
             ProveVerbs.ProveEngine.class,
             ProveVerbs.ProveRouter.class,
@@ -39,17 +39,16 @@ public final class ProveVerbs extends Verb.Group {
     @Command(
             name = "engine",
             description = {
-                "Kill the engine again and again while eight writers write, then count the rows in the tables against the records",
-                "in the raw topics, as a read_committed reader sees them. On a PostgreSQL (fsync on) and a Kafka broker of its own,",
-                "the engine in a JVM of its own, killed with SIGKILL: before it sends a batch, between send and commit, after the",
-                "commit, before the slot hears of it, while it looks for its place, and at any moment; how often where is counted.",
-                "Ends with 0 only if no row is missing, doubled, made up or out of the order of its key."
+                "Kill the engine repeatedly under load, then compare the tables with the raw topics.",
+                "Uses eight writers, a read_committed consumer, and its own PostgreSQL (fsync on) and Kafka. The engine's" + " JVM gets SIGKILL before a send, between send and commit, after the commit, before the slot is " + "confirmed, while it searches for its position, and at random moments.",
+                "killsByPoint counts the kills at each step, phantoms the records of rolled-back rows, and engineHalts " + "the exits because Debezium did not stop.",
+                "Exits with 0 only if no row is missing, duplicated, unexpected or out of order within its key."
             },
             footer = {
                 "  tailrace prove engine --kills 200",
                 "  tailrace prove engine --kills 50 --fault postgres",
                 "  tailrace prove engine --kills 200 --seed 4711 -o json | jq .missing",
-                "  tailrace prove engine --kills 50 --resume stock       the control: can this test fail?"
+                "  tailrace prove engine --kills 50 --resume stock      control run: shows that the test can fail"
             })
     static final class ProveEngine extends ProofRun {
 
@@ -57,7 +56,7 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--kills",
                 paramLabel = "<number>",
                 defaultValue = "30",
-                description = "How often (default: 30). One takes some seconds, with --fault zombie about 15.")
+                description = "Number of faults (default: 30). Each takes a few seconds, or about 15 with --fault zombie.")
         private int kills;
 
         @Option(
@@ -68,7 +67,7 @@ public final class ProveVerbs extends Verb.Group {
                     "mixed (default): inserts of one and many rows, COPY of up to 10,000, savepoints,",
                     "  two-phase commits, rollbacks, logical messages, commands and their cancellation.",
                     "single: one row in each transaction.",
-                    "copy: COPY alone.",
+                    "copy: only COPY.",
                     "The transactions overlap."
                 })
         private WorkloadKind workload;
@@ -79,9 +78,9 @@ public final class ProveVerbs extends Verb.Group {
                 defaultValue = "engine",
                 description = {
                     "engine (default): SIGKILL to the engine.",
-                    "postgres: the server crashes and comes back, and the engine lives on.",
-                    "broker: SIGKILL to the broker, which comes back, and the engine lives on.",
-                    "zombie: two engines; the one that streams is stopped by SIGSTOP, succeeded, resumed."
+                    "postgres: the server crashes and restarts while the engine runs.",
+                    "broker: the broker gets SIGKILL and restarts while the engine runs.",
+                    "zombie: the active engine gets SIGSTOP, and resumes after a second one took over."
                 })
         private Fault fault;
 
@@ -91,9 +90,9 @@ public final class ProveVerbs extends Verb.Group {
                 defaultValue = "tailrace",
                 description = {
                     "tailrace (default).",
-                    "stock: the control. The same mapping on Debezium's own stream, offsets and search",
-                    "  for the place to resume at. It promises at least once, so doubled rows are no news;",
-                    "  missing ones show that this test can fail."
+                    "stock: a control run with Debezium's own stream, offsets and resume logic.",
+                    "  It guarantees at-least-once delivery, so duplicates are expected.",
+                    "  Missing rows show that this test can fail."
                 })
         private Resume resume;
 
@@ -115,21 +114,16 @@ public final class ProveVerbs extends Verb.Group {
     @Command(
             name = "router",
             description = {
-                "Kill the router again and again while rows flow, fail, wait and die; take a destination away all the while, and",
-                "the broker for longer than a row may fail; block a hot key with poison; then mend what was wrong, replay all dead",
-                "letters, and hold everything that a read_committed reader has ever seen against the rows in the tables. On a",
-                "PostgreSQL (fsync on), a Kafka broker, an engine and two routers of its own, each router in a JVM of its own.",
-                "A router is killed with SIGKILL: stopped with an open transaction; after a failure was committed, to come back only",
-                "when the wait of the row is over; in the middle of such a wait, to be succeeded by the other, and to take its share",
-                "again; while it starts; and at any moment. How often where is counted.",
-                "Ends with 0 only if no row is missing, doubled, out of its place within its key, or has used an attempt without a",
-                "fault of its own, other keys flowed on beside the hot one, and there was something of everything to judge: each",
-                "point was hit (give it at least 5 kills; some more hit what was missed), rows died, were replayed and came late."
+                "Kill routers repeatedly during retries and outages, then compare the tables with the routed records.",
+                "Makes a destination unavailable, stops the broker for longer than the retry limit, and blocks a hot key " + "with a poison row. Then repairs the causes and replays all dead letters. Uses a read_committed consumer " + "and its own PostgreSQL (fsync on), Kafka, engine and two router JVMs.",
+                "A router gets SIGKILL in an open transaction; after committing a failure, restarting only when the retry" + " is due; during a retry delay, with failover and failback; during startup; and at random moments.",
+                "killsByPoint counts the kills at each step, and attemptsBurnedByOutage the attempts beyond the planned failures.",
+                "Exits with 0 only if no row is missing, duplicated, out of order within its key or charged an attempt " + "for an outage, and the hot key blocked no other key. Dead letters, replays, late rows and every kill " + "point must also have occurred. Use at least 5 kills; extra kills cover missed points."
             },
             footer = {
                 "  tailrace prove router",
                 "  tailrace prove router --kills 50 --seed 4711 -o json | jq .orderViolations",
-                "  tailrace prove router --guarantee at-least-once       the control: can this test fail?"
+                "  tailrace prove router --guarantee at-least-once      control run: shows that the test can fail"
             })
     static final class ProveRouter extends ProofRun {
 
@@ -137,7 +131,7 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--kills",
                 paramLabel = "<number>",
                 defaultValue = "10",
-                description = "How often (default: 10, about a minute and a half in all). One takes some seconds.")
+                description = "Number of kills (default: 10, about 90 seconds in total). Each takes a few seconds.")
         private int kills;
 
         @Option(
@@ -147,8 +141,8 @@ public final class ProveVerbs extends Verb.Group {
                 converter = GuaranteeName.class,
                 description = {
                     "exactly-once (default).",
-                    "at-least-once: the control. The same routers with `router.guarantee: at-least-once`: what they have sent",
-                    "  and not committed when they are killed is sent again, and this test must say so."
+                    "at-least-once: a control run with `router.guarantee: at-least-once`.",
+                    "  Killed routers resend uncommitted records, which the test must detect."
                 })
         private Guarantee guarantee;
 
@@ -163,7 +157,7 @@ public final class ProveVerbs extends Verb.Group {
             return new Shown(
                     verdict.json(),
                     verdict.isProved(),
-                    "Right: every committed row is where it belongs, once and in order, and no attempt was burned.",
+                    "Right: every committed row reached its destination once and in order, and no outage used up an attempt.",
                     verdict.findings());
         }
     }
@@ -171,22 +165,16 @@ public final class ProveVerbs extends Verb.Group {
     @Command(
             name = "commands",
             description = {
-                "Kill executors again and again while commands are done, fail, are put off and die; let the broker and the database",
-                "crash and stay away for longer than a command may fail; replay all dead letters; then hold every effect against",
-                "the commands in their table. On a PostgreSQL (fsync on), a Kafka broker, an engine, a router and two executors of",
-                "its own, each executor in a JVM of its own.",
-                "An executor is killed with SIGKILL: before it claims what it has read; in a handler; when a failure is stamped and",
-                "the retry topic has no record of it; when a row that was released is done and its lane does not know; when the",
-                "answer is safe and the offset has not passed; and at any moment. One is stopped for longer than its lease and",
-                "wakes up; the server ends the sessions of all. How often where is counted.",
-                "Ends with 0 only if every command has its effect, once, in the order of its key and not before its time, or is",
-                "dead with one dead letter, none has used an attempt that its handler has not returned, and there was something",
-                "of everything to judge: each point was hit (give it at least 8 kills)."
+                "Kill executors repeatedly during retries and outages, then compare the commands with their effects.",
+                "Crashes the broker and the database for longer than the retry limit, then replays all dead letters. Uses" + " its own PostgreSQL (fsync on), Kafka, engine, router and two executor JVMs.",
+                "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry " + "record; between completing a dispatched row and replying; between the reply and the offset commit; and " + "at random moments. One executor is also suspended beyond its lease, and the server terminates all " + "executor sessions.",
+                "killsByPoint counts the kills at each step, and early the effects before run_at. Lateness is only reported.",
+                "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with " + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at" + " least 8 kills."
             },
             footer = {
                 "  tailrace prove commands",
                 "  tailrace prove commands --kills 50 --seed 4711 -o json | jq .duplicated",
-                "  tailrace prove commands --guarantee at-least-once       the control: can this test fail?"
+                "  tailrace prove commands --guarantee at-least-once      control run: shows that the test can fail"
             })
     static final class ProveCommands extends ProofRun {
 
@@ -194,7 +182,7 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--kills",
                 paramLabel = "<number>",
                 defaultValue = "16",
-                description = "How often (default: 16, about two minutes in all). One takes some seconds.")
+                description = "Number of kills (default: 16, about two minutes in total). Each takes a few seconds.")
         private int kills;
 
         @Option(
@@ -203,9 +191,9 @@ public final class ProveVerbs extends Verb.Group {
                 defaultValue = "exactly-once",
                 converter = GuaranteeName.class,
                 description = {
-                    "exactly-once (default): handlers write over the connection of the command.",
-                    "at-least-once: the control. The same handlers write over a connection of their own: what they have done when",
-                    "  they are killed is done again, and this test must say so."
+                    "exactly-once (default): handlers write on the command's connection.",
+                    "at-least-once: a control run in which handlers use their own connection.",
+                    "  Killed handlers repeat their effects, which the test must detect."
                 })
         private Guarantee guarantee;
 
@@ -221,7 +209,7 @@ public final class ProveVerbs extends Verb.Group {
             return new Shown(
                     verdict.json(),
                     verdict.isProved(),
-                    "Right: every command has its effect, once, in order and in time, or a dead letter, and no attempt was burned.",
+                    "Right: every command took effect once, in order and not early, or has a dead letter, and no outage used up an attempt.",
                     verdict.findings());
         }
     }
@@ -230,7 +218,7 @@ public final class ProveVerbs extends Verb.Group {
             name = "setups",
             aliases = "houses",
             description =
-                    "Run Tailrace on other server versions, with least rights, poolers and TLS. Needs a checkout.")
+                    "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Needs a checkout. Without" + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in system-tests/target.")
     static final class ProveSetups extends Verb {
 
         @Parameters(paramLabel = "<setup>", description = "Setups of docs/proof.md (default: all).")
@@ -245,7 +233,7 @@ public final class ProveVerbs extends Verb.Group {
         }
     }
 
-    /** A guarantee as the configuration file has it. */
+    /** Parses a guarantee as it is spelled in the configuration file. */
     static final class GuaranteeName implements ITypeConverter<Guarantee> {
 
         @Override

@@ -35,10 +35,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code routes}: where events go, and what the configuration forgets to hide. */
+/** The {@code routes} verbs, which explain how an event is routed and find likely secrets that are not redacted. */
 @Command(
         name = "routes",
-        description = "Say where an event goes and why, or look for secrets that the configuration does not name.",
+        description = "Explain how an event is routed, or find likely secrets that are not redacted.",
         subcommands = {RoutesVerbs.ExplainVerb.class, RoutesVerbs.LintVerb.class})
 @SuppressWarnings("NullAway.Init") // by picocli
 public final class RoutesVerbs extends Verb.Group {
@@ -46,8 +46,8 @@ public final class RoutesVerbs extends Verb.Group {
     @Command(
             name = "explain",
             description = {
-                "Say where an event of that name goes, and which rule says so. Connects to nothing.",
-                "The name is judged as the router judges it; --version is the event_version that the row states."
+                "Show the destination of an event name and the rule that selects it. Opens no connections.",
+                "The name is validated as in the router."
             },
             footer = {
                 "  tailrace routes explain sales.order-placed",
@@ -61,13 +61,13 @@ public final class RoutesVerbs extends Verb.Group {
         @Mixin
         private final Output output = new Output();
 
-        @Parameters(paramLabel = "<event name>", description = "As it stands in the row, with or without a version.")
+        @Parameters(paramLabel = "<event name>", description = "The row's event_name, with or without a version.")
         private String event;
 
         @Option(
                 names = "--version",
                 paramLabel = "<N>",
-                description = "The version that the row states; without it, none.")
+                description = "The row's event_version (default: none).")
         private @Nullable Integer version;
 
         @Option(
@@ -99,7 +99,7 @@ public final class RoutesVerbs extends Verb.Group {
                 return dead(
                         stated,
                         Reason.VERSION_MISMATCH,
-                        "the name contradicts version %d, or it is below 1".formatted(stated.orElse(0)));
+                        "the name contradicts version %d, or the version is below 1".formatted(stated.orElse(0)));
             }
             int decided = which.getAsInt();
             List<String> considered = routes.considered(name, decided);
@@ -128,12 +128,12 @@ public final class RoutesVerbs extends Verb.Group {
             List<String> wanted = routes.wanted(name, decided);
             String why = wanted.isEmpty()
                     ? considered.isEmpty()
-                            ? "no rule takes it, and routes.default is none"
+                            ? "no rule matches, and routes.default is none"
                             : "rule %s names no topic, and routes.default is none".formatted(considered.get(0))
-                    : "it would go to %s, which Tailrace or Kafka itself writes or which is no legal topic"
+                    : "the destination %s is reserved by Tailrace or Kafka, or is not a valid topic name"
                             .formatted(wanted);
             boolean isTriedOnce = routes.retry(name, decided).isExhausted(1);
-            return dead(OptionalInt.of(decided), Reason.NO_ROUTE, isTriedOnce ? why : why + "; tried once more before");
+            return dead(OptionalInt.of(decided), Reason.NO_ROUTE, isTriedOnce ? why : why + "; tried once more before it becomes a dead letter");
         }
 
         private Row dead(OptionalInt decided, Reason reason, String why) {
@@ -147,10 +147,10 @@ public final class RoutesVerbs extends Verb.Group {
 
         private static String why(Route route, List<String> considered) {
             if (considered.isEmpty()) {
-                return "no rule takes it, so it goes the default way";
+                return "no rule matches, so the default route applies";
             }
             return considered.size() == 1
-                    ? "the only rule that takes it"
+                    ? "the only rule that matches"
                     : "%s is more specific than %s"
                             .formatted(route.rule(), String.join(", ", considered.subList(1, considered.size())));
         }
@@ -172,8 +172,8 @@ public final class RoutesVerbs extends Verb.Group {
     @Command(
             name = "lint",
             description = {
-                "Warn about fields and headers of recent rows that look like secrets and have no path under redact.",
-                "Reads a sample of the raw topics; prints names, never values. Ends with 1 if there is anything to warn of."
+                "Report fields and headers of recent rows that look like secrets and are not redacted.",
+                "Samples the raw topics and prints names, never values. Exits with 1 if any are found."
             },
             footer = {"  tailrace routes lint --rows 10000"})
     static final class LintVerb extends Verb.WithOutput {
@@ -187,11 +187,11 @@ public final class RoutesVerbs extends Verb.Group {
                 names = "--rows",
                 paramLabel = "<N>",
                 defaultValue = "1000",
-                description = "Newest records to read of each raw topic (default: 1000).")
+                description = "Number of recent records to read from each raw topic (default: 1000).")
         private int rows;
 
         private final Map<String, Integer> found = new TreeMap<>();
-        private int read;
+        private int recordsRead;
 
         @Override
         public Integer call() {
@@ -209,12 +209,11 @@ public final class RoutesVerbs extends Verb.Group {
                         .with("path", parts[2])
                         .with("rows", count));
             });
-            output.list(warnings, "nothing looks like a secret without a path in %d records".formatted(read));
+            output.list(warnings, "no likely secrets are unredacted in %d records".formatted(recordsRead));
             if (!warnings.isEmpty()) {
                 err().println(
-                                ("%d fields look like secrets and have no path in %d records: name them under redact, or pass"
-                                                + " them over if they are none")
-                                        .formatted(warnings.size(), read));
+                                ("%d unredacted fields look like secrets in %d records: add their paths under redact if they are secret")
+                                        .formatted(warnings.size(), recordsRead));
             }
             return warnings.isEmpty() ? Exit.DONE : Exit.FAILED;
         }
@@ -228,7 +227,7 @@ public final class RoutesVerbs extends Verb.Group {
                 if (!isRow || name.isEmpty()) {
                     return;
                 }
-                read++;
+                recordsRead++;
                 for (String path : suspects(record, headers, pathsOf.apply(name))) {
                     found.merge("%s %s %s".formatted(kind, name.replace(' ', '_'), path), 1, Integer::sum);
                 }
@@ -240,7 +239,7 @@ public final class RoutesVerbs extends Verb.Group {
             List<String> suspects = new ArrayList<>();
             byte[] value = record.value();
             if (value != null) {
-                // What the paths cannot be applied to is shown to nobody.
+                // A payload that cannot be redacted is hidden entirely, so it needs no warning.
                 paths.cut(Bytes.of(value), headers.text(HeaderName.CONTENT_TYPE).orElse(null))
                         .ifPresent(left -> suspects.addAll(SuspectNames.ofJson(left.array())));
             }

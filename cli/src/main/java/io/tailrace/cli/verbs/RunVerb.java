@@ -11,12 +11,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code run}: parts against an external PostgreSQL and Kafka. */
+/** The {@code run} verb, which runs engine, router and executor against an external PostgreSQL and Kafka. */
 @Command(
         name = "run",
         description = {
             "Run parts of Tailrace against your PostgreSQL and Kafka, until Ctrl-C or SIGTERM.",
-            "Handlers of commands are found by ServiceLoader in the jars that $TAILRACE_CLASSPATH names."
+            "Handlers are loaded with ServiceLoader from the jars in $TAILRACE_CLASSPATH."
         },
         footer = {
             "  tailrace db migrate --config tailrace.yml    once, before the first run",

@@ -20,14 +20,14 @@ import org.apache.kafka.common.KafkaException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code status}: how far everything has come, seen from outside. */
+/** The {@code status} verb, which prints replication progress, consumer lag and dead letter counts. */
 @Command(
         name = "status",
-        description = "Show how far everything has come: slot and position of each source, what waits, what is dead.",
+        description = "Show each source's slot and position, consumer lag, and dead letter counts.",
         footer = {
             "",
-            "Looks at PostgreSQL and Kafka from outside, and so works while the parts are down. Ends with 1 when something cannot be",
-            "seen, or when an engine would be refused."
+            "Reads PostgreSQL and Kafka directly, so it works while Tailrace is down. Unreadable values are \"unknown\".",
+            "Exits with 1 if a value cannot be read or an engine would refuse to start."
         })
 public final class StatusVerb extends Verb.WithOutput {
 
@@ -57,9 +57,9 @@ public final class StatusVerb extends Verb.WithOutput {
     }
 
     /**
-     * Whether an engine would start. The components are JSON fields.
+     * The result of checking whether an engine would start. The components are JSON fields.
      *
-     * @param unknown why that could not be looked at; empty when it could
+     * @param unknown why the check could not run; empty if it ran
      */
     private record Engine(List<String> refusals, String unknown) {
 
@@ -71,7 +71,7 @@ public final class StatusVerb extends Verb.WithOutput {
         }
     }
 
-    /** By the name of the source. */
+    /** Returns the result for each source name. */
     private static Map<String, Engine> engines(TailraceConfig config, Status.Report seen) {
         Map<String, Engine> engines = new LinkedHashMap<>();
         for (TailraceConfig one : config.eachSource()) {
@@ -81,7 +81,7 @@ public final class StatusVerb extends Verb.WithOutput {
                     .noneMatch(source -> source.unknown().containsKey(Status.SLOT)
                             || source.unknown().containsKey(Status.POSITION));
             engines.put(
-                    name, answered ? engine(one) : new Engine(List.of(), "slot or position could not be looked at"));
+                    name, answered ? engine(one) : new Engine(List.of(), "slot or position could not be read"));
         }
         return engines;
     }
@@ -90,7 +90,7 @@ public final class StatusVerb extends Verb.WithOutput {
         try {
             return new Engine(new EngineOperations(config).refusals(), "");
         } catch (SQLException | KafkaException | StartRefused notSeen) {
-            // An operator's role may have no right to open a replication connection.
+            // The operator's role may lack the privilege to open a replication connection.
             return new Engine(List.of(), String.valueOf(notSeen.getMessage()));
         }
     }
@@ -131,7 +131,7 @@ public final class StatusVerb extends Verb.WithOutput {
         return seen.haltedKeys() == 0 ? "0" : seen.haltedKeys() + ", see dlq list";
     }
 
-    /** @param prefix of the columns, when there are several sources */
+    /** @param prefix distinguishes the columns of several sources */
     private static void ofSource(Row row, String prefix, Status.OfSource seen) {
         row.with(
                 prefix + "slot",
@@ -175,12 +175,12 @@ public final class StatusVerb extends Verb.WithOutput {
         return why == null ? "none" : "unknown: " + why;
     }
 
-    /** Only 0 is exact. */
+    /** The lag is an upper bound, so only 0 is exact. */
     private static String behind(long mostRecords) {
         return mostRecords == 0 ? "0 behind" : "at most " + mostRecords + " behind";
     }
 
-    /** What there is once is at the top; so is all of the one source, because most have no more than that. */
+    /** Global fields are at the top level. In the common case of a single source, its fields are repeated there. */
     private static Row json(Status.Report seen, Map<String, Engine> engines) {
         Map<String, String> unknown = new TreeMap<>(seen.unknown());
         Row json = new Row();

@@ -20,11 +20,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code subscriptions}: events that are handled, and those that are not for now. */
+/** The {@code subscriptions} verbs, which pause, resume, rerun and remove event subscriptions. */
 @Command(
         name = "subscriptions",
         description =
-                "Subscriptions: stop their events by name, let them go on, list what is held, rerun past events, forget a removed one.",
+                "Pause and resume subscriptions, rerun past events, or clean up a removed subscription.",
         subcommands = {
             SubscriptionsVerbs.ForgetVerb.class,
             PauseVerbs.PausedEvents.class,
@@ -38,7 +38,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
     @Command(
             name = "forget",
             description = {
-                "Delete what is left of a subscription that is no longer configured: waiting events, dead letters and pauses.",
+                "Delete the waiting events, dead letters and pauses of a subscription that is no longer configured.",
                 "These events are never handled. Restart all executors and routers without the subscription first."
             },
             footer = {
@@ -50,7 +50,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Mixin
         private final ConfigOption config = new ConfigOption();
 
-        @Parameters(paramLabel = "<subscription>", description = "The name that the subscription had.")
+        @Parameters(paramLabel = "<subscription>", description = "The name of the removed subscription.")
         private String name;
 
         @Option(names = "--dry-run", description = "Count what would be deleted; nothing is written.")
@@ -82,25 +82,33 @@ public final class SubscriptionsVerbs extends Verb.Group {
     @Command(
             name = "rerun",
             description = {
-                "Let one subscription handle the events again that were committed in a window, each key in order.",
-                "May be interrupted and repeated: an event is handled again only once in a round."
+                "Make a subscription handle the events of a time window again, in order within each key.",
+                "Safe to interrupt and repeat: each event is rerun once per round. Returns when the events are sent."
             },
             footer = {
                 "  tailrace subscriptions rerun billing --since 2030-01-01 --until 2030-01-02 --dry-run",
-                "  tailrace subscriptions rerun billing --since 36h"
+                "  tailrace subscriptions rerun billing --since 36h",
+"",
+"--since and --until refer to the commit time. The result counts events:",
+"  rerun         sent again",
+"  underWay      still pending in this round",
+"  alreadyRerun  finished in this round",
+"  notCompleted  waiting, dead or discarded",
+"  notInInbox    never handled, or expired from the inbox",
+"  notRetained   missing from the raw topic"
             })
     static final class RerunVerb extends Verb.OnOneSource {
 
         @Mixin
         private final WindowOptions times = new WindowOptions();
 
-        @Parameters(paramLabel = "<subscription>", description = "The subscription, as the configuration names it.")
+        @Parameters(paramLabel = "<subscription>", description = "The name of a configured subscription.")
         private String name;
 
         @Option(
                 names = "--round",
                 paramLabel = "<n>",
-                description = "Raise it to include events that were rerun before (default: 1).")
+                description = "Increase to include events that were already rerun (default: 1).")
         private int round = 1;
 
         @Option(names = "--dry-run", description = "Count the events; nothing is written.")
@@ -110,7 +118,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
         public Integer call() {
             TimeWindow window = times.window();
             if (window.since().equals(Instant.MIN)) {
-                throw new UsageError("say where the window begins with --since");
+                throw new UsageError("specify the start of the window with --since");
             }
             if (round < 1) {
                 throw new UsageError("--round must be 1 or more");

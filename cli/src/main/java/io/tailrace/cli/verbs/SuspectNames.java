@@ -11,10 +11,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Names that secrets go by. Guesses: it knows no values and looks at none. Pure. */
+/** Guesses from their names which JSON fields and headers contain secrets. Values are not examined. */
 final class SuspectNames {
 
-    /** Words that say it alone. */
+    /** Matched against each word of a name. */
     private static final Set<String> WORDS = Set.of(
             "password",
             "passwd",
@@ -38,7 +38,7 @@ final class SuspectNames {
             "bearer",
             "jwt");
 
-    /** Words that say it only together. */
+    /** Matched anywhere in a name after its separators are removed. */
     private static final List<String> TOGETHER = List.of(
             "apikey",
             "accesskey",
@@ -57,7 +57,6 @@ final class SuspectNames {
 
     private SuspectNames() {}
 
-    /** Whether a field or header of that name is probably secret. */
     static boolean isSuspect(String name) {
         List<String> words = Arrays.stream(name.split("(?<=[a-z0-9])(?=[A-Z])|[^A-Za-z0-9]+"))
                 .map(word -> word.toLowerCase(Locale.ROOT))
@@ -70,8 +69,8 @@ final class SuspectNames {
     }
 
     /**
-     * The paths of suspect fields that have a value, written as the configuration wants them; elements of arrays as {@code [*]}. Up to
-     * where the text stops being JSON.
+     * Returns the paths of non-null fields that look secret, in {@code redact} syntax with {@code [*]} for array
+     * elements. Stops at the first syntax error.
      */
     static Set<String> ofJson(byte[] json) {
         Set<String> found = new TreeSet<>();

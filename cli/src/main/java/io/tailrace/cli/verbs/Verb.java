@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A verb of the command line. {@link #call} returns the {@link Exit} code. */
+/** Base class of the command line's subcommands (verbs). {@link #call} returns an {@link Exit} code. */
 @Command(mixinStandardHelpOptions = true)
 public abstract class Verb implements Callable<Integer> {
 
@@ -42,17 +42,17 @@ public abstract class Verb implements Callable<Integer> {
         @Mixin
         final OneSourceOption config = new OneSourceOption();
 
-        /** Reads the chosen source and checks that its database answers. */
+        /** Reads the selected source and checks that its database responds. */
         final SourceConfig source() {
             return config.readReaching(Server.POSTGRES).source();
         }
     }
 
-    /** A verb that only holds other verbs. */
+    /** A verb that only groups other verbs. */
     abstract static class Group extends Verb {
         @Override
         public Integer call() {
-            throw new UsageError("say what to do: "
+            throw new UsageError("specify a verb: "
                     + spec.subcommands().values().stream()
                             .map(CommandLine::getCommandName)
                             .distinct()

@@ -16,7 +16,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options {@code --since} and {@code --until}. */
+/** The {@code --since} and {@code --until} options, which select a time window. */
 final class WindowOptions {
 
     private static final Pattern AGE = Pattern.compile("([0-9]{1,5})([smhd])");

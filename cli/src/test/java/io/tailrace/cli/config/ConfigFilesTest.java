@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Configuration files as people write, paste and save them. */
+/** Tests YAML features, encodings and common typing and pasting errors in configuration files. */
 class ConfigFilesTest {
 
     private static final String GOOD = """
@@ -68,7 +68,7 @@ class ConfigFilesTest {
     }
 
     @Test
-    void anotherEncodingIsRefusedWithItsLine() throws IOException {
+    void rejectsUnsupportedEncodingWithLineNumber() throws IOException {
         Files.writeString(file(), GOOD, StandardCharsets.ISO_8859_1);
         assertThatThrownBy(() -> ConfigFile.read(file())).hasMessageContainingAll("line 5", "save the file as UTF-8");
     }
@@ -101,7 +101,7 @@ class ConfigFilesTest {
                 "http: &a {port: *a}|itself",
                 "http: &a {<<: *a}|itself"
             })
-    void aProblemHasItsLineAndItsFixAndNoSecret(String lineAndAdvice) throws IOException {
+    void syntaxErrorShowsLineAndFixButNoSecret(String lineAndAdvice) throws IOException {
         String[] parts = lineAndAdvice.split("\\|", -1);
         Ran ran = check(GOOD + parts[0] + "\n", "-o", "json");
         assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
@@ -109,7 +109,7 @@ class ConfigFilesTest {
     }
 
     @Test
-    void checkFindsWhatAStartWouldRefuse() throws IOException {
+    void checkReportsStartupProblems() throws IOException {
         String text = GOOD.replace("kafka:\n", "kafka:\n  properties: {linger.ms: s3cret}\n") + """
                 router:
                   state-directory: %s/state
@@ -129,7 +129,7 @@ class ConfigFilesTest {
     }
 
     @Test
-    void checkMakesNoDirectory() throws IOException {
+    void checkCreatesNoDirectory() throws IOException {
         assertThat(check(GOOD + "router: {state-directory: " + directory + "/a/b}")
                         .exit())
                 .isZero();

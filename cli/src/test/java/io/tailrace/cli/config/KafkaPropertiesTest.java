@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What can be known of kafka.properties without a broker. */
+/** Tests the validation of {@code kafka.properties} that needs no broker. */
 class KafkaPropertiesTest {
 
     @TempDir
@@ -46,7 +46,7 @@ class KafkaPropertiesTest {
             security.protocol: SSL, ssl.keystore.location: absent.p12 | ssl.keystore.location: names the file absent.p12
             security.protocol: SSL, ssl.keystore.location: pom.xml, ssl.keystore.password: s3cret | cannot be loaded
             """)
-    void checkVerbsAndPartsRefuseByName(String properties, String expected) throws IOException {
+    void verbsAndPartsRejectInvalidPropertyByName(String properties, String expected) throws IOException {
         Path file = file(directory, "127.0.0.1:1", properties);
         Ran check = CommandLines.tailrace("config", "check", "-c", file.toString());
         assertThat(check.exit()).isEqualTo(Exit.REFUSED);
@@ -64,7 +64,7 @@ class KafkaPropertiesTest {
     }
 
     @Test
-    void overriddenPropertiesAreNamedAndAccepted() throws IOException {
+    void warnsAboutIgnoredProperties() throws IOException {
         Path file = file(
                 directory,
                 "127.0.0.1:1",
@@ -77,7 +77,7 @@ class KafkaPropertiesTest {
     }
 
     @Test
-    void anUnresolvableHostIsNamedWithItsKey() throws IOException {
+    void reportsUnresolvableHostWithConfigKey() throws IOException {
         // An invalid address fails without a DNS query.
         assertThat(Server.KAFKA
                         .ask(ConfigFile.read(file(directory, "[1::1::1]:9092", "")))

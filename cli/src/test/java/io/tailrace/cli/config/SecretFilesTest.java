@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Secret files that cannot be read a second time, or not at every moment. */
+/** Tests secret files that can be read only once or are temporarily empty. */
 class SecretFilesTest {
 
     @TempDir
     Path directory;
 
     @Test
-    void aFileThatIsBeingRewrittenKeepsItsValueInsideALongerText() throws Exception {
+    void keepsEmbeddedSecretWhileFileIsRewritten() throws Exception {
         Path file = Files.writeString(directory.resolve("secret"), "one");
         KafkaConfig kafka = kafka(file);
 
@@ -28,7 +28,7 @@ class SecretFilesTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aNamedPipeIsReadOnce() throws Exception {
+    void readsNamedPipeOnce() throws Exception {
         Path pipe = directory.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One broker with client certificates, SCRAM, OAuth and a policy for topics. */
+/** Tests against a broker with client certificates, SCRAM, OAuth and a topic creation policy. */
 @Tag("ci")
 public class SecuredKafkaTest {
 
@@ -69,7 +69,7 @@ public class SecuredKafkaTest {
     private static String tls;
     private static String sasl;
 
-    /** Allows a few settings, and does not say which. */
+    /** Allows only a few topic settings, and does not name the rejected one in its error. */
     public static final class Policy implements CreateTopicPolicy {
         @Override
         public void validate(RequestMetadata request) {
@@ -131,7 +131,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void aRefusedLoginNamesCauseAndKey() throws IOException {
+    void failedLoginReportsCauseAndConfigKey() throws IOException {
         assertThat(refusal(config(sasl, scram("s3cret-old"))))
                 .contains("invalid credentials", "kafka.properties.sasl.jaas.config")
                 .doesNotContain("s3cret");
@@ -143,7 +143,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void aTimeoutNamesTheProtocolOfTheListener() throws IOException {
+    void timeoutReportsListenerProtocol() throws IOException {
         Map.of(
                         config(broker.bootstrapServers(), "security.protocol: SSL"),
                         "speaks PLAINTEXT,",
@@ -158,7 +158,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void runningClientsTakeARotatedPassword() throws IOException {
+    void runningClientsUseRotatedPassword() throws IOException {
         Path file = Files.writeString(directory.resolve("password"), "s3cret-old\n");
         TailraceConfig config = config(sasl, scram("${file:" + file + "}"));
         LastingProducer producer = new LastingProducer(ClientSettings.producer(config.kafka()));
@@ -179,7 +179,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void aRunningClientTakesRotatedPemFiles() throws IOException {
+    void runningClientUsesRotatedPemFiles() throws IOException {
         Path file = Files.copy(directory.resolve("unknown"), directory.resolve("rotating"));
         try (Admin admin =
                 Clients.admin(config(tls, pem("rotating", "rotating")).kafka())) {
@@ -190,10 +190,10 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void oauthWorksByConfigurationAlone() throws IOException {
+    void oauthNeedsOnlyConfiguration() throws IOException {
         HttpServer issuer = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         long now = Instant.now().getEpochSecond();
-        // The broker's default validator takes unsigned tokens.
+        // The broker's default validator accepts unsigned tokens.
         String token = base64("{\"alg\":\"none\"}") + "."
                 + base64("{\"sub\":\"app\",\"iat\":%s,\"exp\":%s}".formatted(now - 1, now + 3600)) + ".";
         issuer.createContext("/", exchange -> {
@@ -229,7 +229,7 @@ public class SecuredKafkaTest {
         }
     }
 
-    /** The client's default validator asks for a signature. */
+    /** Accepts unsigned tokens, which the client's default validator rejects. */
     public static final class Unsigned implements JwtValidator {
         @Override
         public OAuthBearerToken validate(String token) {
@@ -238,7 +238,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void theRouterStartsWithoutTheSettingsThatAPolicyRefuses() throws IOException {
+    void routerOmitsTopicSettingsRejectedByPolicy() throws IOException {
         Path file = Files.writeString(directory.resolve("router-password"), "s3cret-new");
         try (OutboxRouter router = new OutboxRouter(
                 config(sasl, scram("${file:" + file + "}")), new SimpleMeterRegistry(), Clock.systemUTC())) {
@@ -248,7 +248,7 @@ public class SecuredKafkaTest {
     }
 
     @Test
-    void aSettingThatKeepsRowsIsNotLeftOut() throws IOException {
+    void refusesToStartIfPolicyRejectsRetention() throws IOException {
         try (Admin admin = Clients.admin(config(broker.bootstrapServers(), "").kafka())) {
             TopicSpec forever = new TopicSpec("strict", 1, 1, 1, TopicSpec.Cleanup.DELETE, TopicSpec.FOREVER, 1000);
             assertThatThrownBy(() -> new TopicKeeper(admin, broker.bootstrapServers(), true).ensure(List.of(forever)))
@@ -265,7 +265,7 @@ public class SecuredKafkaTest {
     }
 
     private static String refusal(TailraceConfig config) {
-        // A verb waits only seconds for the answer.
+        // The probe has a short timeout, so retry until the broker responds.
         return await().atMost(PATIENCE)
                 .until(() -> Server.KAFKA.ask(config).orElseThrow(), said -> !said.contains("running"));
     }
@@ -288,7 +288,7 @@ public class SecuredKafkaTest {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A PEM file with a key and its self-signed certificate. */
+    /** Creates a PEM file with a key and its self-signed certificate. */
     private static Path keyPair(String name) throws Exception {
         String keytool =
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class YamlTreeTest {
 
     @Test
-    void scalarsStayTheTextTheyAreWrittenAsAndKeysKnowTheirLine() {
+    void keepsScalarsAsStringsAndRecordsLineNumbers() {
         YamlTree tree = YamlTree.parse("f.yml", """
                 # a comment
                 namespace: on
@@ -38,20 +38,20 @@ class YamlTreeTest {
     }
 
     @Test
-    void nothingAndOnlyCommentsAreAnEmptyTree() {
+    void emptyOrCommentOnlyInputGivesEmptyTree() {
         assertThat(YamlTree.parse("f.yml", "").root()).isEmpty();
         assertThat(YamlTree.parse("f.yml", "# nothing\n").root()).isEmpty();
     }
 
     @Test
-    void aKeyThatStandsThereTwiceIsRefused() {
+    void rejectsDuplicateKey() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "http:\n  port: 1\n  host: x\n  port: 2\n"))
                 .isInstanceOf(ConfigRefused.class)
                 .hasMessageContaining("line 4: http.port: stands there twice (line 2)");
     }
 
     @Test
-    void whatIsNoYamlIsNamedWithItsLineAndWithoutItsText() {
+    void reportsInvalidYamlByLineWithoutQuotingIt() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "source:\n  password: 's3cret\n"))
                 .isInstanceOf(ConfigRefused.class)
                 .hasMessageContaining("line 2: ")

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The judge is worth as much as what it finds. */
+/** Tests that the demo's verification detects each kind of delivery error. */
 class TallyTest {
 
     private static final UUID A = new UUID(0, 1);
@@ -18,7 +18,7 @@ class TallyTest {
     private static final UUID C = new UUID(0, 3);
 
     @Test
-    void whatIsMissingDoubledOrMadeUpIsFound() {
+    void detectsMissingDuplicatedAndUnexpectedIds() {
         assertThat(Tally.of(Set.of(A, B), List.of(text(B), text(A))).isRight()).isTrue();
         Tally wrong = Tally.of(Set.of(A, B), List.of(text(A), text(C), text(A)));
         assertThat(wrong.isRight()).isFalse();
@@ -28,7 +28,7 @@ class TallyTest {
     }
 
     @Test
-    void numbersOfAKeyMustRiseWithinATopicAndStayInOnePartition() {
+    void detectsReorderedEventsAndPartitionChanges() {
         assertThat(Tally.eventsOutOfOrder(List.of(seen("t", 0, "k", 1), seen("u", 1, "k", 1), seen("t", 0, "k", 3))))
                 .isEmpty();
         assertThat(Tally.eventsOutOfOrder(List.of(seen("t", 0, "k", 2), seen("t", 0, "l", 1), seen("t", 0, "k", 1))))
@@ -40,7 +40,7 @@ class TallyTest {
     }
 
     @Test
-    void effectsOfACustomerMustRise() {
+    void detectsReorderedEffectsPerCustomer() {
         assertThat(Tally.effectsOutOfOrder(List.of(effect("k", 1), effect("l", 1), effect("k", 2)), "c"))
                 .isEmpty();
         assertThat(Tally.effectsOutOfOrder(List.of(effect("k", 2), effect("k", 1)), "c"))

@@ -1,4 +1,4 @@
-/** The judge of the demo. */
+/** Tests of the demo's delivery verification. */
 @NullMarked
 package io.tailrace.cli.demo;
 

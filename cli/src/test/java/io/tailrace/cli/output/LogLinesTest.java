@@ -15,13 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The log of the program as it ships. */
+/** Tests the log format of the shipped {@code logback.xml}. */
 class LogLinesTest {
 
     private static final String FORGED = "k\n19:10:00.000 ERROR EngineState Engine FAILED\r\u0085\u2028\u009B2J\u202E";
 
     @Test
-    void whatARowBringsCannotLookLikeALineOfTheLog() throws Exception {
+    void rowDataCannotForgeLogLines() throws Exception {
         String written =
                 written("Command failed: key={}", FORGED, new IllegalStateException(FORGED, new Exception(FORGED)));
         List<String> lines = written.lines().toList();

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 class OutputTest {
 
     @Test
-    void aTableHasColumnsAsWideAsTheyNeedToBeAndNothingThatMovesTheCursor() {
+    void tableAlignsColumnsAndRemovesControlCharacters() {
         assertThat(printed("table", List.of(row("a", 1, "x\u001b[2Jy\nz"), row("longer", 22, null))))
                 .isEqualTo("""
                         ID      N   TEXT
@@ -23,7 +23,7 @@ class OutputTest {
     }
 
     @Test
-    void jsonKeepsTypesAndEverything() {
+    void jsonKeepsTypesAndFullValues() {
         assertThat(printed("json", List.of(row("a", 1, "x".repeat(100)), row("b", 2, null))))
                 .isEqualTo("""
                         [ {
@@ -39,12 +39,12 @@ class OutputTest {
     }
 
     @Test
-    void whatDoesNotGoToATerminalIsNotCut() {
+    void doesNotTruncateWithoutTerminal() {
         assertThat(printed("table", List.of(row("a", 1, "x".repeat(100))))).contains("x".repeat(100));
     }
 
     @Test
-    void anEmptyListIsAnEmptyArrayOrNoDataAtAll() {
+    void emptyListPrintsEmptyArrayOrNothing() {
         assertThat(printed("json", List.of())).isEqualTo("[]\n");
         assertThat(printed("table", List.of())).isEmpty();
     }

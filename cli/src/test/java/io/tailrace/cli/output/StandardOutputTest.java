@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.OS;
 class StandardOutputTest {
 
     @Test
-    void textBeyondAsciiIsWritten() {
+    void writesNonAsciiText() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         StandardOutput out = new StandardOutput(bytes, StandardCharsets.UTF_8);
 
@@ -25,7 +25,7 @@ class StandardOutputTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aFullDiskIsNoticed() throws IOException {
+    void detectsFullDisk() throws IOException {
         try (FileOutputStream full = new FileOutputStream("/dev/full")) {
             StandardOutput out = new StandardOutput(full, StandardCharsets.UTF_8);
 

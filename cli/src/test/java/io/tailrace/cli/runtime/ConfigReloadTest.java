@@ -53,7 +53,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void aChangedFileIsTakenABadOneIsNamedOnceAndChangesNothing() throws Exception {
+    void appliesValidChangeAndLogsInvalidChangeOnce() throws Exception {
         Path file = write("sales");
         try (ConfigReload reload = reload(file, OFTEN)) {
             write("sales-2");
@@ -67,7 +67,7 @@ class ConfigReloadTest {
             write("{");
             assertThat(next(said)).startsWith("ERROR").contains("stay as they are");
             assertThat(said.poll(OFTEN.toMillis() * 15, TimeUnit.MILLISECONDS))
-                    .as("said once, however often it is looked at")
+                    .as("logged once despite repeated polls")
                     .isNull();
             Files.delete(file);
             write("refused");
@@ -79,12 +79,12 @@ class ConfigReloadTest {
                     .extracting(rule -> rule.topic().orElse(""))
                     .containsExactly("sales-3");
             assertThat(next(said)).startsWith("INFO Routes changed");
-            assertThat(said).as("each said once").isEmpty();
+            assertThat(said).as("each logged once").isEmpty();
         }
     }
 
     @Test
-    void askedItReadsAtOnceAndNamesWhatOnlyAStartTakesUp() throws Exception {
+    void reloadsOnRequestAndLogsSectionsThatNeedRestart() throws Exception {
         Path file = write("sales");
         try (ConfigReload reload = reload(file, NEVER)) {
             reload.ask();
@@ -98,9 +98,9 @@ class ConfigReloadTest {
         }
     }
 
-    /** A route and its secrets come together, or not at all. */
+    /** A route must not take effect without its redaction. */
     @Test
-    void otherSecretsAreRefusedWithAllThatComesWithThem() throws Exception {
+    void rejectsWholeFileIfRedactChanges() throws Exception {
         Path file = write("sales");
         try (ConfigReload reload = reload(file, NEVER)) {
             Files.writeString(file, text("sales-2") + "redact: {events: {sales.*: [card]}}\n");
@@ -114,7 +114,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void aHangupDoesNotEndTheProcessButAsks() throws Exception {
+    void sighupTriggersReload() throws Exception {
         try (ConfigReload reload = reload(write("sales"), NEVER)) {
             Hangup.listen(reload::ask);
             new ProcessBuilder(
@@ -127,9 +127,9 @@ class ConfigReloadTest {
         }
     }
 
-    /** What is read of it may be valid, and not be what is meant. */
+    /** A partly written file may be valid and still contain the wrong routes. */
     @Test
-    void aFileThatIsBeingWrittenIsTakenWhenItIsWhole() throws Exception {
+    void waitsUntilFileContentIsStable() throws Exception {
         Path file = write("sales");
         for (boolean isAsked : List.of(true, false)) {
             BlockingQueue<String> unfinished = new LinkedBlockingQueue<>(List.of(text("s"), text("sal")));
@@ -172,7 +172,7 @@ class ConfigReloadTest {
                 lookEvery);
     }
 
-    /** In one step, as whoever changes it should. */
+    /** Replaces the file in one step. */
     private Path write(String topic) throws IOException {
         Path next = Files.writeString(directory.resolve("next.yml"), text(topic));
         return Files.move(next, directory.resolve("tailrace.yml"), java.nio.file.StandardCopyOption.REPLACE_EXISTING);

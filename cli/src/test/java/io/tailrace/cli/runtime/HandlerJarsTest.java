@@ -70,7 +70,7 @@ class HandlerJarsTest {
     }
 
     @Test
-    void aJarWhoseHandlersWouldBePassedOverIsRefused() throws IOException {
+    void rejectsJarWithUndiscoverableHandlers() throws IOException {
         refused(jar(Map.of("shop/Ship.class", code("Ship"))), "shop.Ship is not declared", SERVICE);
         refused(jar(Map.of("shop/Ship.class", code("Ship"), SERVICE + ".txt", text("shop.Ship"))), "is not declared");
         refused(jar(Map.of("BOOT-INF/classes/shop/Ship.class", code("Ship"))), "Spring Boot");
@@ -83,7 +83,7 @@ class HandlerJarsTest {
     }
 
     @Test
-    void aDeclaredHandlerThatCannotBeUsedIsNamed() throws IOException {
+    void reportsUnusableDeclaredHandler() throws IOException {
         refused(jar(Map.of(SERVICE, text("shop.Gone"))), "Provider shop.Gone not found", "(declared in jar:");
         refused(jar(Map.of(SERVICE, text("\uFEFFshop.Ship"))), "byte order mark");
         byte[] newer = code("Ship");
@@ -110,7 +110,7 @@ class HandlerJarsTest {
     }
 
     @Test
-    void aJarWithoutHandlersMayDeclareAMapper() throws IOException {
+    void acceptsJarWithOnlyPayloadMapper() throws IOException {
         HandlerJars jars = load(
                 jar(Map.of("META-INF/services/" + PayloadMapper.class.getName(), text(OwnMapper.class.getName()))));
         assertThat(jars.warnings()).isEmpty();

@@ -19,7 +19,7 @@ class HttpListenerTest {
     private final HttpClient client = HttpClient.newHttpClient();
 
     @Test
-    void clientsThatSendHalfARequestDoNotHoldUpTheOthers() throws Exception {
+    void incompleteRequestsDoNotBlockOtherClients() throws Exception {
         List<Socket> halves = new ArrayList<>();
         try (HttpListener listener =
                 HttpListener.start(new HttpConfig(true, "127.0.0.1", 0), Metrics.registry(), List::of)) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** One that has given up is started anew, and the others see nothing of it. */
+/** Tests that the failed part of one source is restarted without affecting other sources. */
 class PartPerSourceTest {
 
     private static final Duration SOON = Duration.ofMillis(20);
@@ -45,7 +45,7 @@ class PartPerSourceTest {
     }
 
     @Test
-    void oneThatIsRefusedIsStartedAgainUntilItIsMendedAndSaysOnceWhatIsWrong() {
+    void retriesRefusedStartAndLogsEachReasonOnce() {
         ailing.refusal = "slot is gone, the log ends at 0/1A2B now";
         try (Part parts = parts()) {
             parts.start();
@@ -65,9 +65,9 @@ class PartPerSourceTest {
                             refused("slot is gone, the log ends at 0/1A2B now"),
                             refused("the publication is gone"),
                             "The engine of source ailing is not refused any more");
-            assertThat(fine.made).as("those of the other").hasSize(1);
+            assertThat(fine.made).as("instances of the healthy source").hasSize(1);
             assertThat(ailing.made.subList(0, ailing.made.size() - 1))
-                    .as("those that were refused")
+                    .as("refused instances")
                     .allMatch(part -> part.isClosed);
         }
         assertThat(fine.made).allMatch(part -> part.isClosed);
@@ -75,7 +75,7 @@ class PartPerSourceTest {
     }
 
     @Test
-    void oneThatGivesUpLaterIsStartedAgainToo() {
+    void restartsPartThatFailsAfterStart() {
         try (Part parts = parts()) {
             parts.start();
             ailing.made.get(0).health = new Health(State.FAILED, "it has said so");
@@ -86,13 +86,13 @@ class PartPerSourceTest {
             int made = ailing.made.size();
             ailing.made.get(1).health = new Health(State.READY, "");
             await().until(() -> parts.health().isReady());
-            assertThat(ailing.made).as("one that waits is left alone").hasSize(made);
+            assertThat(ailing.made).as("a waiting part is not restarted").hasSize(made);
         }
     }
 
-    /** A part that is made anew comes from the configuration of the start. */
+    /** A replacement is created from the startup configuration. */
     @Test
-    void changedRoutesReachEachPartAndEachThatTakesItsPlace() {
+    void reloadReachesAllPartsAndTheirReplacements() {
         try (Part parts = parts()) {
             parts.start();
             RouterConfig changed = config().router();
@@ -104,7 +104,7 @@ class PartPerSourceTest {
     }
 
     @Test
-    void oneThatCannotEvenBeMadeIsTriedAgain() {
+    void retriesWhenFactoryThrows() {
         ailing.refusal = "mend me";
         try (Part parts = parts()) {
             parts.start();
@@ -122,7 +122,7 @@ class PartPerSourceTest {
     }
 
     @Test
-    void aStartThatHangsHoldsUpNoStop() {
+    void hangingStartDoesNotBlockClose() {
         ailing.refusal = "mend me";
         Part parts = parts();
         parts.start();
@@ -135,7 +135,7 @@ class PartPerSourceTest {
     }
 
     @Test
-    void whenNoneWouldStartNoneIsStartedAgain() {
+    void doesNotRetryIfAllSourcesAreRefused() {
         ailing.refusal = "mend me";
         fine.refusal = "and me";
         Part parts = parts();
@@ -183,7 +183,7 @@ class PartPerSourceTest {
         return (Logger) LoggerFactory.getLogger(SourcePart.class);
     }
 
-    /** Makes the parts of one source. */
+    /** Creates the fake parts of one source. */
     private static final class Bench {
 
         private final List<Worked> made = new CopyOnWriteArrayList<>();

@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several databases in one process: each works as if it were alone. */
+/** Tests that several source databases in one process work independently. */
 @RealParts
 class SeveralSourcesTest {
 
@@ -55,7 +55,7 @@ class SeveralSourcesTest {
     Path directory;
 
     @Test
-    void anEngineThatIsRefusedOrDownLeavesTheOthersAsTheyAreAndComesWhenItIsMended(Stack stack) throws Exception {
+    void failedEngineDoesNotAffectOthersAndRecoversAfterRepair(Stack stack) throws Exception {
         String fine = stack.database();
         String altered = stack.anotherDatabase("altered");
         String down = stack.anotherDatabase("down");
@@ -105,14 +105,14 @@ class SeveralSourcesTest {
                                 .tag("slot", slot(config, altered))
                                 .gauge()
                                 .value())
-                        .as("the gauge is that of the engine that runs")
+                        .as("the gauge belongs to the running engine")
                         .isPositive();
             }
         }
     }
 
     @Test
-    void aStartIsRefusedWhenNoneCanStart(Stack stack) throws Exception {
+    void refusesStartIfNoSourceCanStart(Stack stack) throws Exception {
         String one = stack.database();
         String other = stack.anotherDatabase("other");
         TailraceConfig config = ConfigFile.read(file(stack, source(stack, one), source(stack, other)));
@@ -126,7 +126,7 @@ class SeveralSourcesTest {
     }
 
     @Test
-    void aCommandRunsInTheDatabaseItCameFromAndComesBackThere(Stack stack) throws Exception {
+    void commandRunsAndReplaysInItsSourceDatabase(Stack stack) throws Exception {
         String one = stack.database();
         String other = stack.anotherDatabase("other");
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
@@ -192,7 +192,7 @@ class SeveralSourcesTest {
         assertThat(unknown.exit()).isEqualTo(Exit.USAGE);
         assertThat(unknown.err()).contains("there is no source 'x' (%s, %s)".formatted(one, other));
         Ran said = CommandLines.tailrace("commands", "count", "--source", other, "-c", file.toString());
-        // Not as many as in the other one.
+        // The counts differ between the sources, so they identify the selected one.
         assertThat(said.out()).containsPattern("completed +4").containsPattern("dead +1");
         Ran status = CommandLines.tailrace("status", "-c", file.toString());
         assertThat(status.exit()).as(status.err()).isZero();
@@ -211,7 +211,7 @@ class SeveralSourcesTest {
         }
     }
 
-    /** The id of the one letter of a source. */
+    /** Waits for the only dead letter of a source and returns its id. */
     private static String awaitLetter(Path file, String of) {
         return await().atMost(PATIENCE)
                 .until(
@@ -235,7 +235,10 @@ class SeveralSourcesTest {
                 .get(0);
     }
 
-    /** Both letters are there before one is replayed, and one source's alone when that one is said. */
+    /**
+     * Waits for the source's dead letter, replays with the given options, and asserts that exactly one row was
+     * replayed.
+     */
     private static void replay(Path file, String of, String... more) {
         awaitLetter(file, of);
         String[] line = {"dlq", "replay", "--of", "commands", "--all", "-c", file.toString()};
@@ -344,7 +347,7 @@ class SeveralSourcesTest {
         }
     }
 
-    /** Notes each command in the database that it was given a connection to. */
+    /** Records each command through the command's own connection, or fails on demand. */
     private static final class Repair implements CommandHandler {
 
         private final AtomicBoolean isDue = new AtomicBoolean();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A slot that somebody made again: every verb that looks at it says so, and the one that helps does. */
+/** Tests that the verbs report a recreated replication slot and that {@code engine recover} repairs the gap. */
 @RealParts
 class EngineVerbsTest {
 
@@ -33,7 +33,7 @@ class EngineVerbsTest {
     Path directory;
 
     @Test
-    void nobodyIsSilentAboutASlotThatWasMadeAgain(Stack stack) throws Exception {
+    void reportsAndRecoversFromRecreatedSlot(Stack stack) throws Exception {
         Path config = Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: %s
                 source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
@@ -48,7 +48,7 @@ class EngineVerbsTest {
         assertThat(verb(config, "engine", "check").exit()).isZero();
         assertThat(verb(config, "db", "migrate").exit()).isZero();
         String slot = "tailrace_" + stack.namespace() + "_" + stack.database();
-        // The server may take a moment to notice that its reader has gone.
+        // The slot may stay active briefly after the engine disconnects.
         await().ignoreExceptions()
                 .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> stack.execute("SELECT pg_drop_replication_slot('" + slot + "')"));
@@ -81,7 +81,7 @@ class EngineVerbsTest {
     }
 
     @Test
-    void emitKnowsTheTopicLimitBeforeTheFirstEngineStart(Stack stack) throws Exception {
+    void emitEnforcesTopicLimitBeforeFirstEngineStart(Stack stack) throws Exception {
         Path config = Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: %s
                 source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
@@ -100,7 +100,7 @@ class EngineVerbsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"engine", "engine recover", "engine recover --from-table --accept-gap"})
-    void aWayMustBeChosen(String line) {
+    void recoverRequiresExactlyOneMode(String line) {
         assertThat(CommandLines.tailrace(line.split(" ")).exit()).isEqualTo(Exit.USAGE);
     }
 

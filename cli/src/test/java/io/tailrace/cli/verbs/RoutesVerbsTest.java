@@ -55,7 +55,7 @@ class RoutesVerbsTest {
     Path directory;
 
     @Test
-    void explainSaysWhereToAndWhichRuleSaysSo() throws Exception {
+    void explainShowsDestinationAndRule() throws Exception {
         Path config = config("shop", "127.0.0.1:1", ROUTES);
         JsonNode placed =
                 json(tailrace(config, "routes", "explain", "sales.order.placed", "--version", "2", "-o", "json"));
@@ -76,7 +76,7 @@ class RoutesVerbsTest {
     }
 
     @Test
-    void explainSaysWhyThereIsNoRoute() throws Exception {
+    void explainShowsWhyEventHasNoRoute() throws Exception {
         Path config = config("shop", "127.0.0.1:1", ROUTES);
         assertDead(config, "no-route", "no rule takes it", "stock.counted");
         assertDead(config, "no-route", "names no topic, and routes.default is none; tried once more", "patience.tried");
@@ -88,7 +88,7 @@ class RoutesVerbsTest {
     }
 
     @Test
-    void everythingWrongWithRulesIsNamedAtOnceWithItsLine() throws Exception {
+    void reportsAllRuleProblemsWithLineNumbers() throws Exception {
         Path config = config("shop", "127.0.0.1:1", """
                 router:
                   routes:
@@ -119,10 +119,10 @@ class RoutesVerbsTest {
     }
 
     @Test
-    void lintNamesWhatLooksSecretAndNeverAValue(Stack stack) throws Exception {
+    void lintReportsLikelySecretsWithoutValues(Stack stack) throws Exception {
         Path config = config(stack.namespace(), stack.bootstrapServers(), ROUTES);
         assertThat(tailrace(config, "routes", "lint").exit())
-                .as("no topic is there")
+                .as("the topics do not exist yet")
                 .isZero();
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         List<NewTopic> topics = List.of(

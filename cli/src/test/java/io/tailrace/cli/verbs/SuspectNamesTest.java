@@ -35,12 +35,12 @@ class SuspectNamesTest {
     @ValueSource(
             strings = {"", "_", "total", "pinned", "cardinality", "tokenCount", "cardId", "shipping", "secretary", "key"
             })
-    void looksHarmless(String name) {
+    void ignoresHarmlessNames(String name) {
         assertThat(SuspectNames.isSuspect(name)).isFalse();
     }
 
     @Test
-    void pathsAreWrittenAsTheConfigurationWantsThem() {
+    void pathsUseRedactSyntax() {
         assertThat(SuspectNames.ofJson("""
                         {"a": {"b.c": [[{"pin": 1}]], "token": null}, "headers": {"secret": {"x": 1}}, "cookie": ["x"]}
                         """.getBytes(StandardCharsets.UTF_8)))
