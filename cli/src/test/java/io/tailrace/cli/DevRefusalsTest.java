@@ -34,7 +34,7 @@ class DevRefusalsTest {
             assertThat(ran.exit()).isEqualTo(Exit.FAILED);
             assertThat(ran.err())
                     .contains("Port " + taken.getLocalPort() + " for Kafka is in use")
-                    .contains("It is kafka.bootstrap-servers in ", "tailrace.yml")
+                    .contains("The port is set by kafka.bootstrap-servers in ", "tailrace.yml")
                     .doesNotContain("\tat ");
         }
     }

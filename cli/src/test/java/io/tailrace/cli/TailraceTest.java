@@ -162,7 +162,7 @@ class TailraceTest {
     @Test
     void suggestsClosestVerbOrOption() {
         assertThat(CommandLines.tailrace("dlq", "lsit").err())
-                .isEqualTo("There is no verb 'lsit'. Did you mean 'list'?%n`tailrace dlq --help` tells what there is.%n"
+                .isEqualTo("There is no verb 'lsit'. Did you mean 'list'?%nRun `tailrace dlq --help` for usage.%n"
                         .formatted());
         assertThat(CommandLines.tailrace("dlq", "list", "--limt", "3").err())
                 .startsWith("There is no option '--limt'. Did you mean '--limit'")

@@ -147,10 +147,10 @@ class RoutesUnderWayTest {
                 settings.route("moving.*", Map.of("topic", pipeline.topics().commands())));
         // The configuration of what runs; the file is as it was written.
         pipeline.change(settings -> settings.route("moving.*", both));
-        router.awaitLine(1, "the routes stay as they are");
+        router.awaitLine(1, "keeping the current routes");
         assertThat(router.awaitLine(1, "written by Tailrace")).contains("moving.*", "commands");
         router.hangUp();
-        router.awaitLine(2, "the routes stay as they are"); // Read again although the file is the same.
+        router.awaitLine(2, "keeping the current routes"); // Read again although the file is the same.
         UUID second = app.event("moving.on", "m", 2);
         awaitRecord(stack.namespace() + ".old", second);
         awaitRecord(stack.namespace() + ".new", second);

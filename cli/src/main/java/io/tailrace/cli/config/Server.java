@@ -46,7 +46,9 @@ public enum Server {
             return Optional.empty();
         } catch (SQLException refused) {
             return Optional.of(
-                    refused instanceof ConnectFailure login ? " " + login.reason() : " reports: " + refused.getMessage());
+                    refused instanceof ConnectFailure login
+                            ? " " + login.reason()
+                            : " reports: " + refused.getMessage());
         }
     }
 

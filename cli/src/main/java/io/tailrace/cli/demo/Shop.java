@@ -3,6 +3,7 @@ package io.tailrace.cli.demo;
 import io.tailrace.client.Command;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.Daemons;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -46,11 +47,8 @@ final class Shop {
         List<CompletableFuture<Day>> writers = new ArrayList<>();
         for (int writer = 0; writer < Story.WRITERS; writer++) {
             Writer each = new Writer(writer);
-            writers.add(CompletableFuture.supplyAsync(each::work, task -> {
-                Thread thread = new Thread(task, "shop-writer-" + each.number);
-                thread.setDaemon(true);
-                thread.start();
-            }));
+            writers.add(CompletableFuture.supplyAsync(
+                    each::work, task -> Daemons.start("shop-writer-" + each.number, task)));
         }
         return writers.stream().map(CompletableFuture::join).reduce(new Day(0, 0, 0), Day::plus);
     }

@@ -130,8 +130,8 @@ public final class DevVerb extends Verb {
                 throw failed;
             }
             String key = failed.takenPort().getAsInt() == kafka ? "kafka.bootstrap-servers" : "source.port";
-            throw new VerbFailed(
-                    "%s The port is set by %s in %s.".formatted(failed.getMessage(), key, data.resolve(DevConfig.FILE)));
+            throw new VerbFailed("%s The port is set by %s in %s."
+                    .formatted(failed.getMessage(), key, data.resolve(DevConfig.FILE)));
         }
     }
 

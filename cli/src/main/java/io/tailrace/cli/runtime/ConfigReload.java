@@ -1,5 +1,6 @@
 package io.tailrace.cli.runtime;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
@@ -44,7 +45,7 @@ final class ConfigReload implements AutoCloseable {
     private final Consumer<RouterConfig> taker;
     private final Duration lookEvery;
     private final Semaphore asked = new Semaphore(0);
-    private final Thread thread = new Thread(this::run, "tailrace-reload");
+    private final Thread thread = Daemons.thread("tailrace-reload", this::run);
 
     // Accessed only by the reload thread.
     private TailraceConfig running;
@@ -76,7 +77,6 @@ final class ConfigReload implements AutoCloseable {
         this.running = running;
         this.taker = taker;
         this.lookEvery = lookEvery;
-        thread.setDaemon(true);
         thread.start();
     }
 
@@ -153,7 +153,8 @@ final class ConfigReload implements AutoCloseable {
     private void take(TailraceConfig next, boolean isAsked) {
         if (!next.redact().equals(running.redact())) {
             throw new StartRefused(
-                    "redact has changed, which requires a restart: until then the added paths are NOT hidden anywhere. " + "Restart routers and executors, or revert redact to reload only the routes");
+                    "redact has changed, which requires a restart: until then the added paths are NOT hidden anywhere. "
+                            + "Restart routers and executors, or revert redact to reload only the routes");
         }
         RouterConfig before = running.router();
         RouterConfig router = taken(before, next);

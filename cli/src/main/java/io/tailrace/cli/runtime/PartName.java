@@ -61,8 +61,8 @@ public enum PartName {
             names.add(Arrays.stream(PartName.values())
                     .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
                     .findFirst()
-                    .orElseThrow(() ->
-                            new UsageError("there is no part '" + part + "': specify engine, router, executor or all")));
+                    .orElseThrow(() -> new UsageError(
+                            "there is no part '" + part + "': specify engine, router, executor or all")));
         }
         return names;
     }

@@ -1,5 +1,6 @@
 package io.tailrace.cli.runtime;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -85,9 +86,7 @@ final class PartPerSource implements Part {
         if (refusals.size() == parts.size()) {
             throw new StartRefused(refusals);
         }
-        Thread again = new Thread(this::startAgain, "tailrace-%s-again".formatted(name));
-        again.setDaemon(true);
-        again.start();
+        Daemons.start("tailrace-%s-again".formatted(name), this::startAgain);
     }
 
     private void startAgain() {
@@ -154,11 +153,9 @@ final class PartPerSource implements Part {
     private void atOnce(Consumer<SourcePart> work) {
         List<CompletableFuture<Void>> running = new ArrayList<>();
         parts.entrySet()
-                .forEach(entry -> running.add(CompletableFuture.runAsync(() -> work.accept(entry.getValue()), task -> {
-                    Thread thread = new Thread(task, "tailrace-%s-of-%s".formatted(name, entry.getKey()));
-                    thread.setDaemon(true);
-                    thread.start();
-                })));
+                .forEach(entry -> running.add(CompletableFuture.runAsync(
+                        () -> work.accept(entry.getValue()),
+                        task -> Daemons.start("tailrace-%s-of-%s".formatted(name, entry.getKey()), task))));
         try {
             CompletableFuture.allOf(running.toArray(CompletableFuture[]::new)).join();
         } catch (CompletionException thrown) {

@@ -1,5 +1,6 @@
 package io.tailrace.cli.runtime;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
@@ -9,7 +10,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -75,7 +75,8 @@ public final class RunningParts implements AutoCloseable {
     public void close() {
         List<String> open =
                 new CopyOnWriteArrayList<>(parts.stream().map(Part::name).toList());
-        CompletableFuture<Void> closing = CompletableFuture.runAsync(() -> closeInOrder(open), closer());
+        CompletableFuture<Void> closing =
+                CompletableFuture.runAsync(() -> closeInOrder(open), task -> Daemons.start("tailrace-close", task));
         try {
             closing.get(closeWithin.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException tooLong) {
@@ -97,13 +98,5 @@ public final class RunningParts implements AutoCloseable {
             }
             open.remove(part.name());
         }
-    }
-
-    private static Executor closer() {
-        return task -> {
-            Thread thread = new Thread(task, "tailrace-close");
-            thread.setDaemon(true);
-            thread.start();
-        };
     }
 }

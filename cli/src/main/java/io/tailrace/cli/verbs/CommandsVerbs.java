@@ -100,7 +100,8 @@ public final class CommandsVerbs extends Verb.Group {
                 names = "--limit",
                 paramLabel = "<n>",
                 defaultValue = DEFAULT_LIMIT,
-                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most " + Commands.MOST_LISTED + ").")
+                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most " + Commands.MOST_LISTED
+                        + ").")
         private int limit;
 
         @Override
@@ -240,7 +241,8 @@ public final class CommandsVerbs extends Verb.Group {
                 names = "--at",
                 required = true,
                 paramLabel = "<instant>",
-                description = "The due time with its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
+                description =
+                        "The due time with its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
         private OffsetDateTime at;
 
         @Override

@@ -118,16 +118,15 @@ public final class DbVerbs extends Verb.Group {
                 return Exit.DONE; // No position is stored yet to compare with the slot.
             }
             List<String> refusals = engineRefusals(config, one, err);
-            refusals.forEach(
-                    refusal -> err.println(prefix + "The schema is up to date, but the engine would refuse to start: " + refusal));
+            refusals.forEach(refusal ->
+                    err.println(prefix + "The schema is up to date, but the engine would refuse to start: " + refusal));
             return refusals.isEmpty() ? Exit.DONE : Exit.FAILED;
         }
     }
 
     @Command(
             name = "script",
-            description =
-                    "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
+            description = "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
             footer = {"  tailrace db script --only inbox > inbox.sql"})
     static final class ScriptVerb extends Verb {
 
@@ -215,7 +214,8 @@ public final class DbVerbs extends Verb.Group {
         @Option(
                 names = "--only",
                 paramLabel = "<part>",
-                description = "inbox: only the objects that a handler's own database needs, without publication and slot.")
+                description =
+                        "inbox: only the objects that a handler's own database needs, without publication and slot.")
         private @Nullable Part only;
 
         @Option(

@@ -51,13 +51,13 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq replay --all",
                 "",
                 "Outcomes:",
-"  replayed          Sent again. Check the destination, `tailrace commands show` or `tailrace dlq list`.",
-"  cleared           The command is deleted, completed or cancelled. Only its dead letter was removed.",
-"  already-requeued  The command is already pending.",
-"  newer-delivered   --strict kept the dead letter.",
-"",
-"\"newer\" counts the newer rows of the key that were delivered; a plus marks a lower bound.",
-"--since and --until refer to the last failure."
+                "  replayed          Sent again. Check the destination, `tailrace commands show` or `tailrace dlq list`.",
+                "  cleared           The command is deleted, completed or cancelled. Only its dead letter was removed.",
+                "  already-requeued  The command is already pending.",
+                "  newer-delivered   --strict kept the dead letter.",
+                "",
+                "\"newer\" counts the newer rows of the key that were delivered; a plus marks a lower bound.",
+                "--since and --until refer to the last failure."
             })
     static final class ReplayVerb extends ChangeVerb {
 
@@ -69,8 +69,7 @@ public final class DlqVerbs extends Verb.Group {
 
         @Option(
                 names = "--strict",
-                description =
-                        "Keep a dead letter if newer rows of its key have been delivered or run.")
+                description = "Keep a dead letter if newer rows of its key have been delivered or run.")
         private boolean strict;
 
         @Mixin
@@ -105,13 +104,13 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq skip 0190b7a0-0000-7000-8000-000000000001 --why 'booked by hand'",
                 "",
                 "Outcomes:",
-"  skipped     The table was updated (commands), the router was notified (events), or both (subscriptions).",
-"              If the row is no longer the head of its key, the router logs and ignores the request.",
-"  not-halted  The row is not the head of a stopped key.",
-"  not-found   The row does not exist, or its source is not configured.",
-"",
-"The \"halts\" column of `tailrace dlq list` shows how many rows wait behind a dead letter.",
-"--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
+                "  skipped     The table was updated (commands), the router was notified (events), or both (subscriptions).",
+                "              If the row is no longer the head of its key, the router logs and ignores the request.",
+                "  not-halted  The row is not the head of a stopped key.",
+                "  not-found   The row does not exist, or its source is not configured.",
+                "",
+                "The \"halts\" column of `tailrace dlq list` shows how many rows wait behind a dead letter.",
+                "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             })
     static final class SkipVerb extends NamedLetters {
 
@@ -128,7 +127,8 @@ public final class DlqVerbs extends Verb.Group {
             name = "discard",
             description = {
                 "Delete dead letters permanently.",
-                "A stopped key (on-dead-letter: halt-key) continues, unless an earlier dead letter stops it. A dead " + "command is cancelled first and cannot be requeued. A pending command keeps its dead letter.",
+                "A stopped key (on-dead-letter: halt-key) continues, unless an earlier dead letter stops it. A dead "
+                        + "command is cancelled first and cannot be requeued. A pending command keeps its dead letter.",
                 "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             },
             footer = {
@@ -232,13 +232,15 @@ public final class DlqVerbs extends Verb.Group {
         private int tell(String x, Replay.Report report) {
             if (report.ending() == Ending.FENCED) {
                 err().println(
-                                ("Another operator took over the dead letters of %s: %d rows were processed here, and %d are left to that " + "operator. No row is processed twice.")
+                                ("Another operator took over the dead letters of %s: %d rows were processed here, and %d are left to that "
+                                                + "operator. No row is processed twice.")
                                         .formatted(x, report.rows().size(), report.remaining()));
                 return Exit.FAILED;
             }
             if (report.ending() == Ending.FAILED) {
                 err().println(
-                                ("%s: %s (listed below), then the operation failed: %s. The outcome of the other %d rows is unknown. Run " + "it again: no row is processed twice.")
+                                ("%s: %s (listed below), then the operation failed: %s. The outcome of the other %d rows is unknown. Run "
+                                                + "it again: no row is processed twice.")
                                         .formatted(x, counts(report), report.because(), report.remaining()));
                 return Exit.FAILED;
             }

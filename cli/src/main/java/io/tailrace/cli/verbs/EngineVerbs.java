@@ -100,7 +100,9 @@ public final class EngineVerbs extends Verb.Group {
         @Option(
                 names = "--since",
                 paramLabel = "<instant>",
-                description = "Skip events inserted before this instant, such as 2030-01-01T09:00:00+01:00 (default: as far back as the" + " raw topic retains records).")
+                description =
+                        "Skip events inserted before this instant, such as 2030-01-01T09:00:00+01:00 (default: as far back as the"
+                                + " raw topic retains records).")
         private @Nullable OffsetDateTime since;
 
         @Option(names = "--note", paramLabel = "<text>", description = "The reason to record in the operations topic.")

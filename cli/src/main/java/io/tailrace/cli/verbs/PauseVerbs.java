@@ -45,10 +45,7 @@ final class PauseVerbs {
             footer = {"  tailrace commands pause billing.charge-card --why 'bank maintenance'"})
     static final class PauseCommands extends Verb.OnOneSource {
 
-        @Parameters(
-                paramLabel = "<name>",
-                arity = "1..*",
-                description = "The exact command names.")
+        @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
         private List<String> names;
 
         @Mixin
@@ -69,10 +66,7 @@ final class PauseVerbs {
             footer = {"  tailrace commands resume billing.charge-card"})
     static final class ResumeCommands extends Verb.OnOneSource {
 
-        @Parameters(
-                paramLabel = "<name>",
-                arity = "1..*",
-                description = "The exact command names.")
+        @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
         private List<String> names;
 
         @Override
@@ -85,7 +79,8 @@ final class PauseVerbs {
             name = "paused",
             aliases = "held",
             description =
-                    "List event names that are paused by an operator, a circuit breaker or a missing handler. * means all " + "events of a subscription.",
+                    "List event names that are paused by an operator, a circuit breaker or a missing handler. * means all "
+                            + "events of a subscription.",
             footer = {"  tailrace subscriptions paused"})
     static final class PausedEvents extends Verb.OnOneSource {
 
@@ -150,10 +145,7 @@ final class PauseVerbs {
     /** The positional arguments: a subscription and optional event names. */
     static final class OneSubscription {
 
-        @Parameters(
-                index = "0",
-                paramLabel = "<subscription>",
-                description = "The name of a configured subscription.")
+        @Parameters(index = "0", paramLabel = "<subscription>", description = "The name of a configured subscription.")
         private String name;
 
         @Parameters(

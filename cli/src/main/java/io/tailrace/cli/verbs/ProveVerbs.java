@@ -40,8 +40,11 @@ public final class ProveVerbs extends Verb.Group {
             name = "engine",
             description = {
                 "Kill the engine repeatedly under load, then compare the tables with the raw topics.",
-                "Uses eight writers, a read_committed consumer, and its own PostgreSQL (fsync on) and Kafka. The engine's" + " JVM gets SIGKILL before a send, between send and commit, after the commit, before the slot is " + "confirmed, while it searches for its position, and at random moments.",
-                "killsByPoint counts the kills at each step, phantoms the records of rolled-back rows, and engineHalts " + "the exits because Debezium did not stop.",
+                "Uses eight writers, a read_committed consumer, and its own PostgreSQL (fsync on) and Kafka. The engine's"
+                        + " JVM gets SIGKILL before a send, between send and commit, after the commit, before the slot is "
+                        + "confirmed, while it searches for its position, and at random moments.",
+                "killsByPoint counts the kills at each step, phantoms the records of rolled-back rows, and engineHalts "
+                        + "the exits because Debezium did not stop.",
                 "Exits with 0 only if no row is missing, duplicated, unexpected or out of order within its key."
             },
             footer = {
@@ -56,7 +59,8 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--kills",
                 paramLabel = "<number>",
                 defaultValue = "30",
-                description = "Number of faults (default: 30). Each takes a few seconds, or about 15 with --fault zombie.")
+                description =
+                        "Number of faults (default: 30). Each takes a few seconds, or about 15 with --fault zombie.")
         private int kills;
 
         @Option(
@@ -115,10 +119,15 @@ public final class ProveVerbs extends Verb.Group {
             name = "router",
             description = {
                 "Kill routers repeatedly during retries and outages, then compare the tables with the routed records.",
-                "Makes a destination unavailable, stops the broker for longer than the retry limit, and blocks a hot key " + "with a poison row. Then repairs the causes and replays all dead letters. Uses a read_committed consumer " + "and its own PostgreSQL (fsync on), Kafka, engine and two router JVMs.",
-                "A router gets SIGKILL in an open transaction; after committing a failure, restarting only when the retry" + " is due; during a retry delay, with failover and failback; during startup; and at random moments.",
+                "Makes a destination unavailable, stops the broker for longer than the retry limit, and blocks a hot key "
+                        + "with a poison row. Then repairs the causes and replays all dead letters. Uses a read_committed consumer "
+                        + "and its own PostgreSQL (fsync on), Kafka, engine and two router JVMs.",
+                "A router gets SIGKILL in an open transaction; after committing a failure, restarting only when the retry"
+                        + " is due; during a retry delay, with failover and failback; during startup; and at random moments.",
                 "killsByPoint counts the kills at each step, and attemptsBurnedByOutage the attempts beyond the planned failures.",
-                "Exits with 0 only if no row is missing, duplicated, out of order within its key or charged an attempt " + "for an outage, and the hot key blocked no other key. Dead letters, replays, late rows and every kill " + "point must also have occurred. Use at least 5 kills; extra kills cover missed points."
+                "Exits with 0 only if no row is missing, duplicated, out of order within its key or charged an attempt "
+                        + "for an outage, and the hot key blocked no other key. Dead letters, replays, late rows and every kill "
+                        + "point must also have occurred. Use at least 5 kills; extra kills cover missed points."
             },
             footer = {
                 "  tailrace prove router",
@@ -166,10 +175,16 @@ public final class ProveVerbs extends Verb.Group {
             name = "commands",
             description = {
                 "Kill executors repeatedly during retries and outages, then compare the commands with their effects.",
-                "Crashes the broker and the database for longer than the retry limit, then replays all dead letters. Uses" + " its own PostgreSQL (fsync on), Kafka, engine, router and two executor JVMs.",
-                "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry " + "record; between completing a dispatched row and replying; between the reply and the offset commit; and " + "at random moments. One executor is also suspended beyond its lease, and the server terminates all " + "executor sessions.",
+                "Crashes the broker and the database for longer than the retry limit, then replays all dead letters. Uses"
+                        + " its own PostgreSQL (fsync on), Kafka, engine, router and two executor JVMs.",
+                "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry "
+                        + "record; between completing a dispatched row and replying; between the reply and the offset commit; and "
+                        + "at random moments. One executor is also suspended beyond its lease, and the server terminates all "
+                        + "executor sessions.",
                 "killsByPoint counts the kills at each step, and early the effects before run_at. Lateness is only reported.",
-                "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with " + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at" + " least 8 kills."
+                "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with "
+                        + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at"
+                        + " least 8 kills."
             },
             footer = {
                 "  tailrace prove commands",
@@ -218,7 +233,8 @@ public final class ProveVerbs extends Verb.Group {
             name = "setups",
             aliases = "houses",
             description =
-                    "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Needs a checkout. Without" + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in system-tests/target.")
+                    "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Needs a checkout. Without"
+                            + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in system-tests/target.")
     static final class ProveSetups extends Verb {
 
         @Parameters(paramLabel = "<setup>", description = "Setups of docs/proof.md (default: all).")

@@ -64,10 +64,7 @@ public final class RoutesVerbs extends Verb.Group {
         @Parameters(paramLabel = "<event name>", description = "The row's event_name, with or without a version.")
         private String event;
 
-        @Option(
-                names = "--version",
-                paramLabel = "<N>",
-                description = "The row's event_version (default: none).")
+        @Option(names = "--version", paramLabel = "<N>", description = "The row's event_version (default: none).")
         private @Nullable Integer version;
 
         @Option(
@@ -133,7 +130,10 @@ public final class RoutesVerbs extends Verb.Group {
                     : "the destination %s is reserved by Tailrace or Kafka, or is not a valid topic name"
                             .formatted(wanted);
             boolean isTriedOnce = routes.retry(name, decided).isExhausted(1);
-            return dead(OptionalInt.of(decided), Reason.NO_ROUTE, isTriedOnce ? why : why + "; tried once more before it becomes a dead letter");
+            return dead(
+                    OptionalInt.of(decided),
+                    Reason.NO_ROUTE,
+                    isTriedOnce ? why : why + "; tried once more before it becomes a dead letter");
         }
 
         private Row dead(OptionalInt decided, Reason reason, String why) {

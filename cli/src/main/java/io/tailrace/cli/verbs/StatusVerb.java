@@ -80,8 +80,7 @@ public final class StatusVerb extends Verb.WithOutput {
                     .filter(source -> source.name().equals(name))
                     .noneMatch(source -> source.unknown().containsKey(Status.SLOT)
                             || source.unknown().containsKey(Status.POSITION));
-            engines.put(
-                    name, answered ? engine(one) : new Engine(List.of(), "slot or position could not be read"));
+            engines.put(name, answered ? engine(one) : new Engine(List.of(), "slot or position could not be read"));
         }
         return engines;
     }

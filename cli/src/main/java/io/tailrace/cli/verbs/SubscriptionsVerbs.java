@@ -23,8 +23,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code subscriptions} verbs, which pause, resume, rerun and remove event subscriptions. */
 @Command(
         name = "subscriptions",
-        description =
-                "Pause and resume subscriptions, rerun past events, or clean up a removed subscription.",
+        description = "Pause and resume subscriptions, rerun past events, or clean up a removed subscription.",
         subcommands = {
             SubscriptionsVerbs.ForgetVerb.class,
             PauseVerbs.PausedEvents.class,
@@ -88,14 +87,14 @@ public final class SubscriptionsVerbs extends Verb.Group {
             footer = {
                 "  tailrace subscriptions rerun billing --since 2030-01-01 --until 2030-01-02 --dry-run",
                 "  tailrace subscriptions rerun billing --since 36h",
-"",
-"--since and --until refer to the commit time. The result counts events:",
-"  rerun         sent again",
-"  underWay      still pending in this round",
-"  alreadyRerun  finished in this round",
-"  notCompleted  waiting, dead or discarded",
-"  notInInbox    never handled, or expired from the inbox",
-"  notRetained   missing from the raw topic"
+                "",
+                "--since and --until refer to the commit time. The result counts events:",
+                "  rerun         sent again",
+                "  underWay      still pending in this round",
+                "  alreadyRerun  finished in this round",
+                "  notCompleted  waiting, dead or discarded",
+                "  notInInbox    never handled, or expired from the inbox",
+                "  notRetained   missing from the raw topic"
             })
     static final class RerunVerb extends Verb.OnOneSource {
 

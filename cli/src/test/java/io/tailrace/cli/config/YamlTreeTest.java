@@ -47,7 +47,7 @@ class YamlTreeTest {
     void rejectsDuplicateKey() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "http:\n  port: 1\n  host: x\n  port: 2\n"))
                 .isInstanceOf(ConfigRefused.class)
-                .hasMessageContaining("line 4: http.port: stands there twice (line 2)");
+                .hasMessageContaining("line 4: http.port: is defined twice (line 2)");
     }
 
     @Test
@@ -58,6 +58,6 @@ class YamlTreeTest {
                 .hasMessageNotContaining("s3cret");
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "- a\n- b\n"))
                 .isInstanceOf(ConfigRefused.class)
-                .hasMessageStartingWith("f.yml: must hold keys");
+                .hasMessageStartingWith("f.yml: must contain one key per line");
     }
 }

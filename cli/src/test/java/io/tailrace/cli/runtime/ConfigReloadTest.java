@@ -63,17 +63,16 @@ class ConfigReloadTest {
             assertThat(next(said)).startsWith("INFO Routes changed: rules=1");
 
             write("shop.commands");
-            assertThat(next(said)).startsWith("ERROR").contains("stay as they are", "written by Tailrace");
+            assertThat(next(said)).startsWith("ERROR").contains("keeping the current routes", "written by Tailrace");
             write("{");
-            assertThat(next(said)).startsWith("ERROR").contains("stay as they are");
+            assertThat(next(said)).startsWith("ERROR").contains("keeping the current routes");
             assertThat(said.poll(OFTEN.toMillis() * 15, TimeUnit.MILLISECONDS))
                     .as("logged once despite repeated polls")
                     .isNull();
             Files.delete(file);
             write("refused");
             assertThat(next(taken)).isNotNull();
-            assertThat(next(said))
-                    .isEqualTo("ERROR Changed configuration is not taken, the routes stay as they are: no");
+            assertThat(next(said)).isEqualTo("ERROR Configuration change rejected, keeping the current routes: no");
             write("sales-3");
             assertThat(next(taken).routes().rules())
                     .extracting(rule -> rule.topic().orElse(""))
@@ -105,7 +104,9 @@ class ConfigReloadTest {
         try (ConfigReload reload = reload(file, NEVER)) {
             Files.writeString(file, text("sales-2") + "redact: {events: {sales.*: [card]}}\n");
             reload.ask();
-            assertThat(next(said)).startsWith("ERROR").contains("stay as they are", "redact has changed", "NOT hidden");
+            assertThat(next(said))
+                    .startsWith("ERROR")
+                    .contains("keeping the current routes", "redact has changed", "NOT hidden");
             assertThat(taken).isEmpty();
             Files.writeString(file, text("sales-2"));
             reload.ask();

@@ -64,7 +64,7 @@ class PartPerSourceTest {
                     .containsExactly(
                             refused("slot is gone, the log ends at 0/1A2B now"),
                             refused("the publication is gone"),
-                            "The engine of source ailing is not refused any more");
+                            "The engine of source ailing has restarted");
             assertThat(fine.made).as("instances of the healthy source").hasSize(1);
             assertThat(ailing.made.subList(0, ailing.made.size() - 1))
                     .as("refused instances")
@@ -80,7 +80,7 @@ class PartPerSourceTest {
             parts.start();
             ailing.made.get(0).health = new Health(State.FAILED, "it has said so");
             await().until(() -> ailing.made.size() > 1 && parts.health().isReady());
-            assertThat(said()).containsExactly("The engine of source ailing is not refused any more");
+            assertThat(said()).containsExactly("The engine of source ailing has restarted");
             ailing.made.get(1).health = new Health(State.WAITING, "for the database");
             await().until(() -> parts.health().detail().contains("ailing is waiting"));
             int made = ailing.made.size();
@@ -116,8 +116,8 @@ class PartPerSourceTest {
             assertThat(said())
                     .containsExactly(
                             refused("mend me"),
-                            "The engine of source ailing has a bug, the others go on",
-                            "The engine of source ailing is not refused any more");
+                            "The engine of source ailing failed unexpectedly, other sources continue",
+                            "The engine of source ailing has restarted");
         }
     }
 
@@ -151,7 +151,7 @@ class PartPerSourceTest {
     }
 
     private static String refused(String text) {
-        return "The engine of source ailing is refused, the others go on; it is tried again every 0 s: " + text;
+        return "The engine of source ailing refused to start, other sources continue; retrying every 0 s: " + text;
     }
 
     private static void awaitMore(Bench bench, int starts) {

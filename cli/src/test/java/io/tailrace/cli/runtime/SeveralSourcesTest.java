@@ -187,7 +187,7 @@ class SeveralSourcesTest {
     private static void theVerbsKnowTheSources(Path file, String one, String other) {
         Ran unsaid = CommandLines.tailrace("commands", "count", "-c", file.toString());
         assertThat(unsaid.exit()).isEqualTo(Exit.USAGE);
-        assertThat(unsaid.err()).contains("say which one with --source (%s, %s)".formatted(one, other));
+        assertThat(unsaid.err()).contains("select one with --source (%s, %s)".formatted(one, other));
         Ran unknown = CommandLines.tailrace("commands", "count", "--source", "x", "-c", file.toString());
         assertThat(unknown.exit()).isEqualTo(Exit.USAGE);
         assertThat(unknown.err()).contains("there is no source 'x' (%s, %s)".formatted(one, other));
@@ -207,7 +207,7 @@ class SeveralSourcesTest {
         for (String verb : List.of("skip", "discard")) {
             Ran ran = CommandLines.tailrace("dlq", verb, letter, "--source", source, "-c", file.toString());
             assertThat(ran.exit()).as(ran.out()).isEqualTo(Exit.FAILED);
-            assertThat(ran.err()).contains("no dead letter of row " + letter + " was looked at");
+            assertThat(ran.err()).contains("no dead letter of row " + letter + " was processed");
         }
     }
 

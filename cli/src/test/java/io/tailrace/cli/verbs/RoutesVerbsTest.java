@@ -78,7 +78,7 @@ class RoutesVerbsTest {
     @Test
     void explainShowsWhyEventHasNoRoute() throws Exception {
         Path config = config("shop", "127.0.0.1:1", ROUTES);
-        assertDead(config, "no-route", "no rule takes it", "stock.counted");
+        assertDead(config, "no-route", "no rule matches", "stock.counted");
         assertDead(config, "no-route", "names no topic, and routes.default is none; tried once more", "patience.tried");
         assertDead(config, "no-route", "names no topic, and routes.default is none", "haste.tried");
         assertThat(tailrace(config, "routes", "explain", "haste.tried").out()).doesNotContain("tried once more");
