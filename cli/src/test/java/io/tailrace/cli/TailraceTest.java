@@ -145,8 +145,8 @@ class TailraceTest {
         Ran ran = CommandLines.tailrace("status", "-c", file(GOOD).toString());
         assertThat(ran.exit()).isEqualTo(Exit.FAILED);
         assertThat(ran.out())
-                .containsPattern("slot +unknown: PostgreSQL does not answer")
-                .containsPattern("position +unknown: Kafka does not answer")
+                .containsPattern("slot +unknown: PostgreSQL cannot be used")
+                .containsPattern("position +unknown: Kafka cannot be used")
                 .doesNotContain("none");
         assertThat(ran.err().lines()).hasSize(2);
     }

@@ -179,8 +179,7 @@ public final class Status {
      */
     public Report look(Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
         List<String> problems = new ArrayList<>();
-        Optional<String> noKafka = kafkaProblem.map(
-                said -> said.contains("does not answer") ? "Kafka does not answer" : "Kafka cannot be used");
+        Optional<String> noKafka = kafkaProblem.map(message -> "Kafka cannot be used");
         List<OfSource> sources = config.eachSource().stream()
                 .map(one -> source(one, sourceProblem.apply(one), noKafka, problems))
                 .toList();
@@ -210,8 +209,7 @@ public final class Status {
     private OfSource source(
             TailraceConfig one, Optional<String> problem, Optional<String> noKafka, List<String> problems) {
         problem.ifPresent(problems::add);
-        Optional<String> noSource = problem.map(
-                said -> said.contains("does not answer") ? "PostgreSQL does not answer" : "PostgreSQL cannot be used");
+        Optional<String> noSource = problem.map(message -> "PostgreSQL cannot be used");
         Looking looking = new Looking(problems);
 
         return new OfSource(
