@@ -8,7 +8,7 @@ public final class Daemons {
 
     private Daemons() {}
 
-    /** A thread that is not started yet. */
+    /** Creates a daemon thread without starting it. */
     public static Thread thread(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);

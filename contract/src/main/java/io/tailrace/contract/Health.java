@@ -3,27 +3,26 @@ package io.tailrace.contract;
 import java.util.Objects;
 
 /**
- * The state of a part, for readiness and for people.
+ * The health of an engine, router or executor, as reported to readiness probes and operators.
  *
- * @param state what it is doing
- * @param detail one line that names the culprit when the state is not {@link State#READY}; empty when there is nothing to say
- * @param canTakeOver whether it is a standby that has passed the checks of a takeover
+ * @param detail one line with the cause if the state is not {@link State#READY}; may be empty
+ * @param canTakeOver whether the part is a standby that has passed the takeover checks
  */
 public record Health(State state, String detail, boolean canTakeOver) {
 
-    /** What a part is doing. */
+    /** The lifecycle state of a part. */
     public enum State {
-        /** Made, not yet started. */
+        /** Created but not started. */
         NEW,
-        /** On its way to {@link #READY}, or waiting for something that is down. */
+        /** Starting up, possibly waiting for an unavailable dependency. */
         STARTING,
-        /** Another one holds the lease; this one takes over when it goes. */
+        /** Another instance holds the lease; this one takes over when the lease becomes free. */
         STANDBY,
-        /** It makes progress. */
+        /** Running and making progress. */
         READY,
-        /** Something it needs is down; it resumes by itself. */
+        /** A dependency is unavailable; the part resumes automatically. */
         WAITING,
-        /** It has given up: only a restart, after somebody mended the cause, helps. */
+        /** Failed permanently; an operator must fix the cause and restart the part. */
         FAILED,
         /** Closed. */
         STOPPED
@@ -34,7 +33,7 @@ public record Health(State state, String detail, boolean canTakeOver) {
         Objects.requireNonNull(detail, "detail");
     }
 
-    /** Any state but that of a standby that can take over. */
+    /** Creates a value with {@code canTakeOver} set to false. */
     public Health(State state, String detail) {
         this(state, detail, false);
     }
@@ -44,12 +43,10 @@ public record Health(State state, String detail, boolean canTakeOver) {
         return isReady() || canTakeOver;
     }
 
-    /** It makes progress. */
     public static Health ready() {
         return new Health(State.READY, "");
     }
 
-    /** Whether it makes progress. */
     public boolean isReady() {
         return state == State.READY;
     }

@@ -4,12 +4,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Text that a row brings, as it stands in a log or on a terminal: it cannot end a line and begin one of its own, move the cursor, or reverse
- * what stands behind it.
+ * Removes control characters from untrusted text before it is logged or printed. The result cannot forge a log line,
+ * move the cursor or reverse the text direction.
  */
 public final class OneLine {
 
-    /** Java's own {@code \p{Cntrl}} knows ASCII only. The two joiners are part of words and of emoji. */
+    /** {@code \p{Cntrl}} covers only ASCII. The zero-width joiner and non-joiner are kept for words and emoji. */
     private static final String CONTROLS = "\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\u200C\u200D]";
 
     private static final Pattern CONTROL = Pattern.compile("[" + CONTROLS + "]");
@@ -22,7 +22,7 @@ public final class OneLine {
 
     private OneLine() {}
 
-    /** An id, a key or a name: one line of a length that can be read; empty for null. */
+    /** Sanitizes and truncates an id, key or name; returns an empty string for null. */
     public static String of(@Nullable String text) {
         if (text == null) {
             return "";
@@ -31,12 +31,12 @@ public final class OneLine {
         return CONTROL.matcher(head).replaceAll("?");
     }
 
-    /** A message: one line of any length. */
+    /** Sanitizes a message into a single line, without truncating it. */
     public static String whole(String text) {
         return RUN_OF_CONTROLS.matcher(text).replaceAll(" ");
     }
 
-    /** A stack or a document: keeps its lines and tabs, and nothing else that controls a terminal. */
+    /** Sanitizes a stack trace or document, keeping line feeds and tabs. */
     public static String lines(String text) {
         return WITHIN_LINES.matcher(text).replaceAll(" ");
     }

@@ -3,29 +3,30 @@ package io.tailrace.contract;
 import io.tailrace.contract.config.RouterConfig;
 
 /**
- * A part of Tailrace that runs: engine, router or executor. Single use: started once, closed once; a closed part is not started
- * again, a new one is made.
+ * The lifecycle of a running Tailrace component: engine, router or executor. An instance is started once and cannot be
+ * restarted after it is closed.
  */
 public interface Part extends AutoCloseable {
 
-    /** {@code engine}, {@code router} or {@code executor}: in logs, metrics and health. */
+    /** Returns {@code engine}, {@code router} or {@code executor}, as used in logs, metrics and health reports. */
     String name();
 
     /**
-     * Begins the work and returns. An outage of what the part needs is waited out in the background and shown by {@link #health()}.
+     * Starts the part and returns. If a dependency is unavailable, the part waits in the background and reports this in
+     * {@link #health()}.
      *
-     * @throws StartRefused when going on would lose or double data, or cannot work until somebody changes something
+     * @throws StartRefused if running would lose or duplicate data, or an operator must fix the setup first
      */
     void start();
 
-    /** What the part is doing now; cheap, from any thread. */
+    /** Returns the current health. Cheap and thread-safe. */
     Health health();
 
     /**
-     * Goes on with what a running part can take up of a changed configuration: routes, and the retry policy of events. A part that
-     * reads neither does nothing, one that holds other parts hands it on to each.
+     * Applies changed routes and the event retry policy without a restart. A part that uses neither ignores the call; a
+     * composite part forwards it.
      *
-     * @throws StartRefused with all problems if they cannot be used; the part then goes on as before
+     * @throws StartRefused if the settings are invalid; the part keeps its previous settings
      */
     default void reload(RouterConfig changed) {}
 

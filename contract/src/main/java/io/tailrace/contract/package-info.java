@@ -1,7 +1,7 @@
 /**
- * The contract between the parts of Tailrace: what a row is called, where it travels and what its record says.
+ * The types that all parts of Tailrace share: names, topics, record headers and configuration.
  *
- * <p>Pure Java. Nothing here knows Kafka, JDBC or a logger; everything else in the tree knows this.
+ * <p>This module does not depend on Kafka, JDBC or a logging library.
  */
 @NullMarked
 package io.tailrace.contract;

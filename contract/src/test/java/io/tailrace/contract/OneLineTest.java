@@ -8,19 +8,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class OneLineTest {
 
-    /** Line ends; the escape of terminals in 7 and in 8 bits; a reversal of what follows. */
+    /** Line terminators, 7-bit and 8-bit terminal escapes, and bidirectional controls. */
     @ParameterizedTest
     @ValueSource(
             strings = {"\n", "\r", "\u000B", "\f", "\u0085", "\u2028", "\u2029", "\u001B", "\u009B", "\u202E", "\u2066"
             })
-    void nothingThatControlsALogOrATerminalPasses(String control) {
+    void replacesControlCharacters(String control) {
         assertThat(OneLine.of("k" + control + "ERROR")).isEqualTo("k?ERROR");
         assertThat(OneLine.whole("k" + control + control + "ERROR")).isEqualTo("k ERROR");
         assertThat(OneLine.lines("k" + control + "\n\tat")).isEqualTo(control.equals("\n") ? "k\n\n\tat" : "k \n\tat");
     }
 
     @Test
-    void textStaysAsItIs() {
+    void keepsPrintableTextAndTruncatesLongIds() {
         String text = "Müller, 東京, می\u200Cخواهم 👩\u200D🚀";
         assertThat(OneLine.of(text)).isEqualTo(text);
         assertThat(OneLine.whole(text)).isEqualTo(text);

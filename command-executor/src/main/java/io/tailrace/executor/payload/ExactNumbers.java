@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Refuses numbers that Jackson would truncate, wrap around or make infinite. Jackson's own switch for fractions also refuses 42.0. */
+/**
+ * Makes Jackson reject numbers that it would otherwise truncate, overflow or turn into infinity. Jackson's own feature
+ * for fractions is unsuitable because it also rejects 42.0.
+ */
 final class ExactNumbers extends BeanDeserializerModifier {
 
     private static final long serialVersionUID = 1L;

@@ -3,7 +3,10 @@ package io.tailrace.executor.payload;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 
-/** A mismatch whose original message holds nothing of the payload, and so may be shown. */
+/**
+ * Thrown when a payload does not fit its Java type. The original message contains no payload values and is safe to
+ * show.
+ */
 final class Mismatch extends MismatchedInputException {
 
     private static final long serialVersionUID = 1L;

@@ -20,13 +20,16 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The default mapper, and what a failure to read means. Descriptions name field and position; Jackson's own messages quote the value. */
+/**
+ * Provides the default Jackson mapper for payloads, and describes deserialization errors without exposing values.
+ * Descriptions give the field and position, whereas Jackson's messages quote the value.
+ */
 public final class Payloads {
 
     /** Shared by all handlers without a mapper of their own; never reconfigured. */
     public static final ObjectMapper DEFAULT = strict().build();
 
-    /** Names of fields are the payload's; those of a map may be anything. */
+    /** Field names come from the payload, and map keys can have any length. */
     private static final int LONGEST_FIELD = 100;
 
     private Payloads() {}
@@ -48,13 +51,13 @@ public final class Payloads {
     }
 
     /**
-     * Says why a payload could not be read, without any of its values.
+     * Describes why a payload could not be read, without any of its values.
      *
-     * @param upcast whether upcasters rewrote it: their result has no lines that an operator could look at
+     * @param upcast whether upcasters rewrote the payload; line numbers then do not refer to the stored text
      */
     public static String describe(IOException failure, boolean upcast) {
         if (!(failure instanceof JsonProcessingException outer)) {
-            return "it is no JSON (%s)".formatted(failure.getClass().getSimpleName());
+            return "invalid JSON (%s)".formatted(failure.getClass().getSimpleName());
         }
         JsonProcessingException mismatch = outer.getCause() instanceof JsonParseException syntax ? syntax : outer;
         boolean isAsSent = !upcast || mismatch instanceof JsonParseException;
@@ -69,30 +72,30 @@ public final class Payloads {
             return "a value is given twice" + where;
         }
         if (message.startsWith("Trailing token")) {
-            return "it holds more than one JSON value" + where;
+            return "more than one JSON value" + where;
         }
         if (mismatch instanceof Mismatch) {
             return message + where;
         }
         if (mismatch instanceof StreamConstraintsException
                 || mismatch.getCause() instanceof StreamConstraintsException) {
-            return "it exceeds the mapper's limits of length or depth" + where;
+            return "the JSON exceeds the mapper's limits of length or depth" + where;
         }
         if (mismatch instanceof InvalidDefinitionException definition) {
-            return "Jackson cannot make a %s%s (%s)".formatted(definition.getType(), where, kind);
+            return "Jackson cannot construct %s%s (%s)".formatted(definition.getType(), where, kind);
         }
         if (mismatch instanceof ValueInstantiationException refused) {
-            return "%s refuses it%s (%s)"
+            return "%s rejected the value%s (%s)"
                     .formatted(refused.getType().getRawClass().getName(), where, kind);
         }
         if (mismatch instanceof MismatchedInputException input && input.getTargetType() != null) {
             if (message.startsWith("Cannot map `null`")) {
                 return Mismatch.missing(input.getTargetType()) + where;
             }
-            return "it does not fit %s%s (%s)".formatted(input.getTargetType().getTypeName(), where, kind);
+            return "the value does not fit %s%s (%s)".formatted(input.getTargetType().getTypeName(), where, kind);
         }
         return "%s%s (%s)"
-                .formatted(mismatch instanceof JsonParseException ? "it is no JSON" : "it does not fit", where, kind);
+                .formatted(mismatch instanceof JsonParseException ? "invalid JSON" : "the value does not fit", where, kind);
     }
 
     private static String field(JsonProcessingException mismatch) {

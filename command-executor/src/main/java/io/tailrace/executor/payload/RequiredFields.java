@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Refuses a payload that leaves a primitive field of a class with setters or public fields at 0 or false. Jackson checks only constructor
- * parameters. A field with another initial value, or with {@code @JsonSetter(nulls = …)}, is optional.
+ * Makes Jackson reject a payload that omits a primitive bean property, which would silently stay 0 or false. Jackson
+ * itself checks only constructor parameters. A field with another initial value, or with {@code @JsonSetter(nulls =
+ * …)}, is optional.
  */
 final class RequiredFields extends BeanDeserializerModifier {
 

@@ -4,9 +4,11 @@ import java.net.InetAddress;
 import java.util.Arrays;
 
 /**
- * Which addresses are public. What is not: this machine, link, site and private networks, carriers' own (RFC 6598), multicast, and everything that is
- * reserved or for documentation (IANA's registries of special-purpose addresses). An address of IPv6 that carries one of IPv4 (mapped,
- * compatible, NAT64, 6to4) is as public as that. Pure.
+ * Decides whether an IP address is public, to keep webhooks from reaching internal networks.
+ *
+ * <p>Loopback, link-local, site-local, private, carrier-grade NAT (RFC 6598), multicast, reserved and documentation
+ * ranges are not public; see IANA's special-purpose address registries. Mapped, NAT64 and 6to4 addresses are judged by
+ * their embedded IPv4 address.
  */
 final class AddressGuard {
 
@@ -23,14 +25,14 @@ final class AddressGuard {
         block(15, 198, 18),
         block(24, 198, 51, 100),
         block(24, 203, 0, 113),
-        // Multicast, and all behind it, broadcast included.
+        // Multicast and all higher addresses, including broadcast.
         block(3, 224),
     };
 
-    /** All that is given out to anybody. */
+    /** The IPv6 global unicast range, 2000::/3. */
     private static final Block GLOBAL = block(3, 0x20);
 
-    /** Within that: protocols' own with Teredo among them, documentation twice. */
+    /** Exceptions within global unicast: IETF protocol assignments, including Teredo, and two documentation ranges. */
     private static final Block[] NOT_GLOBAL = {
         block(23, 0x20, 0x01), block(32, 0x20, 0x01, 0x0d, 0xb8), block(20, 0x3f, 0xff),
     };
@@ -43,7 +45,6 @@ final class AddressGuard {
 
     private AddressGuard() {}
 
-    /** Whether anybody may have this address. */
     static boolean isPublic(InetAddress address) {
         return isPublic(address.getAddress());
     }
@@ -69,7 +70,6 @@ final class AddressGuard {
         return new Block(prefix, bits);
     }
 
-    /** Addresses that begin with the same bits. */
     private record Block(int[] prefix, int bits) {
 
         boolean has(byte[] address) {

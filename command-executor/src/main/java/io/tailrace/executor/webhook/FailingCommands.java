@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Tells a receiver's outage, which uses no attempt, from a command that the receiver never accepts. Knows only the answers that this
- * process has received; a command that it has forgotten waits longer. Thread-safe.
+ * Decides whether a webhook's 429 or 5xx response counts as a failed attempt or as an outage of the receiver. Uses only
+ * the responses seen by this process; a command evicted from the history just waits longer. Thread-safe.
  */
 final class FailingCommands {
 
@@ -30,7 +30,7 @@ final class FailingCommands {
         failing.remove(id);
     }
 
-    /** Records a busy answer or a server error, and returns whether it counts against the command. */
+    /** Records a busy or server error response, and returns whether it counts as an attempt. */
     synchronized boolean usesAttempt(UUID id, StatusKind kind, Instant now) {
         Failing before = Objects.requireNonNullElse(failing.remove(id), new Failing(now, accepted));
         failing.put(id, new Failing(before.since(), accepted));

@@ -11,8 +11,9 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * Tells JSSE the receiver's host name, although the HTTP client connects to an address. JSSE then checks the certificate and resumes
- * sessions by that name. A TLS server name alone is not enough: JSSE would also accept a certificate for the address. Immutable.
+ * An SSL context that verifies the webhook's host name although the HTTP client connects to an IP address. JSSE then
+ * checks the certificate and resumes sessions by that name. SNI alone is not enough, because JSSE would also accept a
+ * certificate for the address. Immutable.
  */
 final class HostBoundTls extends SSLContextSpi {
 

@@ -32,24 +32,25 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a webhook speaks to. The name is resolved for each request, all of its addresses are looked at, and the connection goes to one of those
- * that were: the request's URI has the address, the name stands in {@code Host}, in the TLS server name, and is what the certificate is checked
- * against. So a name that resolves to something else a moment later leads nowhere else. HTTP/1.1; no redirects, no proxies; nothing of an answer is
- * read but its status and headers. Thread-safe.
+ * Sends the HTTP requests of one webhook, connecting only to validated addresses.
+ *
+ * <p>The host is resolved for each request, and all its addresses are checked. The request URI contains a checked
+ * address, which prevents DNS rebinding; the host name is used for {@code Host}, SNI and certificate verification. Uses
+ * HTTP/1.1 without redirects or proxies, and discards response bodies. Thread-safe.
  */
 final class Receiver {
 
-    /** Of a name with more addresses than that these are tried. */
+    /** The maximum number of addresses tried per request. */
     static final int MOST_ADDRESSES = 3;
 
-    /** For a body that nobody reads, to end by itself: then its connection serves the next request. */
+    /** How long a response body is drained so that its connection can be reused. */
     private static final Duration BODY = Duration.ofSeconds(5);
 
     private static final String ALLOWED = "jdk.httpclient.allowRestrictedHeaders";
 
     private static final String KEPT = "jdk.httpclient.keepalive.timeout";
 
-    /** Seconds. Load balancers and firewalls forget a connection that is idle for some minutes, and say nothing; Java 17 would keep it for 20. */
+    /** Load balancers and firewalls silently drop connections after a few idle minutes; Java 17 would keep them for 20. */
     private static final String KEPT_FOR = "30";
 
     private final URI uri;
@@ -58,27 +59,26 @@ final class Receiver {
     private final Predicate<InetAddress> isPublic;
     private final HttpClient client;
 
-    /** Names to addresses. */
     @FunctionalInterface
     interface Resolver {
         InetAddress[] resolve(String host) throws UnknownHostException;
     }
 
-    /** An address that no request is sent to. */
+    /** Thrown when the host resolves to a non-public address that is not allowed. */
     static final class AddressRefused extends Exception {
         private static final long serialVersionUID = 1L;
 
         AddressRefused(String host, InetAddress address) {
-            super("%s resolves to %s, which is not public; executor.webhooks.<name>.allow-private: true lets it pass"
+            super("%s resolves to %s, which is not public; to allow it, set executor.webhooks.<name>.allow-private: true"
                     .formatted(host, address.getHostAddress()));
         }
     }
 
-    /** A request was sent, and no valid answer came in time. */
+    /** Thrown when a request was sent but no valid response arrived in time. */
     static final class Unanswered extends IOException {
         private static final long serialVersionUID = 1L;
 
-        /** Its message has the kind of the cause alone: that of the cause may quote what is secret of the address. */
+        /** Uses only the class name of the cause, whose message may quote a secret from the URL. */
         Unanswered(IOException cause) {
             super(cause.getClass().getSimpleName(), cause);
         }
@@ -124,10 +124,10 @@ final class Receiver {
     }
 
     /**
-     * Makes the JVM's HTTP client take a {@code Host} from us, which it refuses unless it is told otherwise before its first use; and keep idle
-     * connections for a short time only, unless somebody has said for how long.
+     * Allows the {@code Host} header in the JVM's HTTP client, and shortens its keep-alive timeout unless one is set.
+     * The client reads these system properties only on first use.
      *
-     * @throws StartRefused when it was used before
+     * @throws StartRefused if the client was already initialized without this permission
      */
     static void allowHost() {
         if (System.getProperty(KEPT) == null) {
@@ -142,22 +142,21 @@ final class Receiver {
             HttpRequest.newBuilder().header("Host", "localhost");
         } catch (IllegalArgumentException tooLate) {
             throw new StartRefused(
-                    "webhooks must state the host of a request, and this JVM's HTTP client was used before it could be told so: start the"
-                            + " JVM with -D" + ALLOWED + "=host");
+                    "webhooks must set the Host header, but this JVM's HTTP client was initialized without allowing it; start" + " the JVM with -D" + ALLOWED + "=host");
         }
     }
 
-    /** As people know it. */
+    /** Returns the host as written in the URL. */
     String host() {
         return Objects.requireNonNull(uri.getHost());
     }
 
     /**
-     * Posts, and waits for the status of the answer. Another address is tried only if there was no connection to the one before: a request that was sent
-     * may have had its effect.
+     * Sends a POST and waits for the response headers. Tries the next address only if connecting failed, because a sent
+     * request may have taken effect.
      *
-     * @throws Unanswered if the request was sent
-     * @throws IOException if there was no connection, and so nothing was sent
+     * @throws Unanswered if the request was sent but got no valid response
+     * @throws IOException if connecting failed and nothing was sent
      */
     HttpResponse<Unread> post(byte[] body, Map<String, String> headers)
             throws IOException, InterruptedException, AddressRefused {
@@ -186,21 +185,21 @@ final class Receiver {
                 throw new Unanswered(failed);
             }
         }
-        // A connection that was kept open had been closed at the other end, mostly. If not, its key tells the receiver.
+        // Usually the server had closed a pooled connection. Otherwise the idempotency key identifies the duplicate.
         try {
             return client.send(request, answer -> new Unread(BODY));
         } catch (IOException again) {
-            // Also if there is no connection now: the first request may be what ended the receiver.
+            // This includes connect failures: the first request may have crashed the receiver.
             throw new Unanswered(again);
         }
     }
 
-    /** @throws IllegalArgumentException if a configured header cannot be sent; names the header and not its value */
+    /** @throws IllegalArgumentException if a configured header cannot be sent; the message omits its value */
     void check() {
         HttpRequest.Builder probe = HttpRequest.newBuilder();
         config.headers().forEach((name, value) -> {
             if (value.reveal().chars().anyMatch(c -> c > '~')) {
-                // Java would send a question mark in its place.
+                // The HTTP client would replace the character with a question mark.
                 throw new IllegalArgumentException(
                         "header '%s' cannot be sent: its value has a character beyond ASCII".formatted(name));
             }
@@ -224,7 +223,7 @@ final class Receiver {
         return tried(all);
     }
 
-    /** The first ones, of each family in turn: this machine may have only one of the two. */
+    /** Selects the first addresses, alternating IPv4 and IPv6, because only one family may be reachable. */
     static List<InetAddress> tried(InetAddress... all) {
         List<InetAddress> four =
                 Stream.of(all).filter(Inet4Address.class::isInstance).toList();
@@ -258,7 +257,6 @@ final class Receiver {
                 + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery()));
     }
 
-    /** Such a host is its own address. */
     private static boolean isAddress(String host) {
         return host.startsWith("[") || host.matches("[0-9.]+");
     }

@@ -7,13 +7,12 @@ import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What {@code Retry-After} says (RFC 9110, 10.2.3): seconds, or a date. Pure. */
+/** Parses the HTTP {@code Retry-After} header (RFC 9110, 10.2.3), given as seconds or a date. */
 final class RetryAfter {
 
-    /** Whatever a receiver says, it is not asked again before this: with 0 it would be asked without a pause. */
+    /** Prevents a busy loop if the receiver sends 0. */
     static final Duration SHORTEST = Duration.ofSeconds(1);
 
-    /** Whatever a receiver says, it is asked again after this. */
     static final Duration LONGEST = Duration.ofHours(1);
 
     private static final Pattern SECONDS = Pattern.compile("[0-9]+");
@@ -21,12 +20,9 @@ final class RetryAfter {
     private RetryAfter() {}
 
     /**
-     * How long to wait.
+     * Returns the requested delay, clamped between {@link #SHORTEST} and {@link #LONGEST}.
      *
-     * @param said the header, if it is there
-     * @param now by our clock
-     * @param otherwise when the header is absent, malformed or a past date
-     * @return {@link #SHORTEST} to {@link #LONGEST}, or {@code otherwise}
+     * @param otherwise returned unchanged if the header is absent, malformed or a past date
      */
     static Duration of(Optional<String> said, Instant now, Duration otherwise) {
         return said.map(String::strip).flatMap(text -> read(text, now)).orElse(otherwise);

@@ -1,6 +1,6 @@
 package io.tailrace.executor.webhook;
 
-/** What an HTTP status means for a command. docs/use/external.md has the same table. */
+/** Classifies a webhook's HTTP response status by its effect on the command. Documented in docs/use/external.md. */
 enum StatusKind {
     /** The command is done. */
     ACCEPTED,
@@ -8,9 +8,9 @@ enum StatusKind {
     BUSY,
     /** Either an outage or a fault of this command; see {@link FailingCommands}. */
     SERVER_ERROR,
-    /** May pass with a deployment, a renewed credential or another request's end: retried on the policy. */
+    /** May succeed after a deployment, a credential renewal or a conflicting request; the retry policy applies. */
     MAY_PASS,
-    /** The same request would get the same answer. */
+    /** A permanent failure: a retry would get the same response. */
     REJECTED;
 
     static StatusKind of(int status) {

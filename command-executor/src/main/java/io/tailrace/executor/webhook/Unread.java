@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of an answer, which nobody reads or keeps. One that is short leaves its connection for the next request; one that is long, or does not end in
- * time, ends it: the time-out of a request is over with the headers of its answer.
+ * Discards an HTTP response body, within a size and time limit. A short body is drained so that the connection can be
+ * reused; a long or slow one closes the connection. The request timeout does not cover the body.
  */
 final class Unread implements HttpResponse.BodySubscriber<Unread> {
 
@@ -29,7 +29,7 @@ final class Unread implements HttpResponse.BodySubscriber<Unread> {
 
     @Override
     public CompletionStage<Unread> getBody() {
-        // Not waited for: the status has been read.
+        // Complete immediately: the caller needs only the status and headers.
         return CompletableFuture.completedFuture(this);
     }
 
@@ -52,13 +52,12 @@ final class Unread implements HttpResponse.BodySubscriber<Unread> {
 
     @Override
     public void onError(Throwable failed) {
-        // The status was there before.
+        // The status has already been received, so the error is irrelevant.
         over.cancel(false);
     }
 
     @Override
     public void onComplete() {
-        // Nothing is kept.
         over.cancel(false);
     }
 }

@@ -16,10 +16,10 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Posts the payload of a command; {@link StatusKind} classifies the answer. Thread-safe. */
+/** Executes a command by posting its payload to a webhook and mapping the HTTP status to a result. Thread-safe. */
 final class WebhookHandler implements ExternalHandler {
 
-    /** Beyond the limits of the requests, for the look-up of the name: a run that takes longer has hung. */
+    /** Added to the request timeouts to allow for DNS resolution. A longer run is considered hung. */
     private static final Duration BESIDE = Duration.ofSeconds(60);
 
     private final String name;
@@ -57,10 +57,10 @@ final class WebhookHandler implements ExternalHandler {
         } catch (Receiver.AddressRefused refused) {
             return Result.rejected(String.valueOf(refused.getMessage()));
         } catch (Receiver.Unanswered sent) {
-            return Result.failure("%s was sent the request and gave no valid answer (%s)"
+            return Result.failure("the request to %s was sent but got no valid response (%s)"
                     .formatted(receiver.host(), sent.getMessage()));
         } catch (IOException down) {
-            // Its message may quote what is secret of the address.
+            // The exception message may quote a secret from the URL.
             return Result.unavailable(
                     "%s (%s)".formatted(receiver.host(), down.getClass().getSimpleName()), config.retryAfter());
         }
@@ -90,8 +90,8 @@ final class WebhookHandler implements ExternalHandler {
     }
 
     private String describe(int status) {
-        return "%s answers HTTP %d%s"
-                .formatted(receiver.host(), status, status / 100 == 3 ? ", which is not followed" : "");
+        return "%s returned HTTP %d%s"
+                .formatted(receiver.host(), status, status / 100 == 3 ? "; redirects are not followed" : "");
     }
 
     private static Map<String, String> headers(ExternalContext command) {
@@ -104,7 +104,7 @@ final class WebhookHandler implements ExternalHandler {
         return headers;
     }
 
-    /** What no header takes is left out: it is the row's word, and the row cannot be changed. */
+    /** Omits a value that is illegal in an HTTP header. It comes from the row, which cannot be corrected. */
     private static void put(Map<String, String> headers, String header, @Nullable String value) {
         if (value != null && value.chars().allMatch(c -> c >= ' ' && c <= '~')) {
             headers.put(header, value);

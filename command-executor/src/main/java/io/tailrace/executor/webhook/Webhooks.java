@@ -8,16 +8,17 @@ import java.time.Clock;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The handlers that the configuration makes. */
+/** Creates the command handlers for the configured webhooks. */
 public final class Webhooks {
 
     private Webhooks() {}
 
     /**
-     * The handlers with a webhook for each of these names beside them.
+     * Returns the given handlers plus one for each webhook.
      *
-     * @param clock for dates in answers
-     * @throws StartRefused if a name has a handler already, a header cannot be sent, or this JVM cannot send what a webhook needs
+     * @param clock used for {@code Retry-After} dates and the age of failures
+     * @throws StartRefused if a name already has a handler, a header is invalid, or the JVM's HTTP client cannot be
+     *     configured
      */
     public static Handlers added(Handlers handlers, Map<String, WebhookConfig> webhooks, Clock clock) {
         if (webhooks.isEmpty()) {

@@ -1,6 +1,6 @@
 /**
- * Commands that are HTTP requests: an external handler that is configured and not written. A request goes to an address that was looked at, and
- * to no other.
+ * Webhooks: external handlers, defined in the configuration, that execute commands as HTTP requests. Requests go only
+ * to validated addresses.
  */
 @NullMarked
 package io.tailrace.executor.webhook;

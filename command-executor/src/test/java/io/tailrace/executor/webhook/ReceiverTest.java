@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where a request goes, and under which name. */
+/** Tests address selection, TLS verification and connection handling of webhook requests. */
 class ReceiverTest {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
@@ -57,17 +57,17 @@ class ReceiverTest {
     }
 
     @Test
-    void aNameIsResolvedOncePerRequestAndAllItsAddressesMustBePublic() throws Exception {
+    void resolvesOncePerRequestAndRequiresAllAddressesPublic() throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(HERE, 0), 0);
         serve(server);
         try {
             String url = "http://hooks.example:%d/in?a=b%%20c"
                     .formatted(server.getAddress().getPort());
             AtomicInteger asked = new AtomicInteger();
-            // Nobody listens there. It stands for a public address: no test speaks to another machine.
+            // An unused loopback address simulates a public one, so the test never contacts another machine.
             InetAddress elsewhere = InetAddress.getByName("127.0.0.2");
             Predicate<InetAddress> isPublic = elsewhere::equals;
-            // Public when it is looked at, the server's a moment later.
+            // DNS rebinding: the first lookup returns the public address, later ones return the server's.
             Receiver.Resolver rebound = host -> new InetAddress[] {asked.getAndIncrement() == 0 ? elsewhere : HERE};
             assertThatThrownBy(
                             () -> new Receiver(config(url, false), rebound, null, isPublic).post(new byte[0], Map.of()))
@@ -92,7 +92,7 @@ class ReceiverTest {
     }
 
     @Test
-    void theCertificateMustBeThatOfTheNameAndNotOfTheAddress(@TempDir Path directory) throws Exception {
+    void verifiesCertificateAgainstHostName(@TempDir Path directory) throws Exception {
         KeyStore ofName = keys(directory.resolve("name.p12"), "dns:hooks.example");
         SSLContext shared = context(ofName);
         int port = serveWith(ofName, server -> {
@@ -101,7 +101,7 @@ class ReceiverTest {
                             .post(new byte[0], Map.of())
                             .statusCode())
                     .isEqualTo(204);
-            // By then there is a session that could be resumed.
+            // The first request left a TLS session that must not be resumed for another host.
             assertThatThrownBy(() -> receiver("other.example", at, shared).post(new byte[0], Map.of()))
                     .isInstanceOf(SSLException.class);
         });
@@ -122,7 +122,7 @@ class ReceiverTest {
     }
 
     @Test
-    void aReceiverMayAskForACertificateOfOurs(@TempDir Path directory) throws Exception {
+    void presentsClientCertificate(@TempDir Path directory) throws Exception {
         Path store = directory.resolve("name.p12");
         KeyStore keys = keys(store, "dns:hooks.example");
         asksForCertificate = true;
@@ -136,7 +136,7 @@ class ReceiverTest {
     }
 
     @Test
-    void anAnswerWhoseBodyDoesNotEndLosesItsConnection() throws Exception {
+    void closesConnectionOnEndlessResponseBody() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, HERE)) {
             CompletableFuture<Integer> afterwards = CompletableFuture.supplyAsync(() -> answerWithoutEnd(server));
             HttpRequest request = HttpRequest.newBuilder(
@@ -150,7 +150,7 @@ class ReceiverTest {
         }
     }
 
-    /** What comes after the request: nothing as long as the connection is kept. */
+    /** Sends an unfinished body, then returns the next read: -1 once the client closes the connection. */
     private static int answerWithoutEnd(ServerSocket server) {
         try (Socket socket = server.accept()) {
             socket.setSoTimeout(3_000);
@@ -167,10 +167,10 @@ class ReceiverTest {
         }
     }
 
-    /** Two addresses, and one server behind both. One that closes the connection may only have been tired of it, and gets the request again. */
+    /** Both addresses lead to one server. A closed connection may have been stale, so that request is resent once. */
     @ParameterizedTest
     @CsvSource({"closes, 2", "babbles, 1", "is silent, 1"})
-    void aRequestThatWasSentGoesToNoOtherAddress(String server, int requests) throws Exception {
+    void doesNotRetrySentRequestAtAnotherAddress(String server, int requests) throws Exception {
         AtomicInteger came = new AtomicInteger();
         try (ServerSocket socket = new ServerSocket(0, 5, HERE)) {
             Thread serving = new Thread(() -> misanswer(socket, server, came));
@@ -190,7 +190,7 @@ class ReceiverTest {
         assertThat(came).hasValue(requests);
     }
 
-    /** Until its socket is closed. */
+    /** Responds incorrectly to every request until the server socket is closed. */
     private static void misanswer(ServerSocket server, String how, AtomicInteger came) {
         while (true) {
             try (Socket socket = server.accept()) {
@@ -203,7 +203,7 @@ class ReceiverTest {
                 if (how.equals("babbles")) {
                     socket.getOutputStream().write("good day\r\n\r\n".getBytes(US_ASCII));
                 } else if (how.equals("is silent")) {
-                    // Until the other end has had enough.
+                    // Block until the client times out.
                     assertThat(in.read()).isEqualTo(-1);
                 }
             } catch (IOException over) {
@@ -213,12 +213,12 @@ class ReceiverTest {
     }
 
     @Test
-    void idleConnectionsAreNotKeptForLong() {
+    void setsShortKeepAliveTimeout() {
         assertThat(System.getProperty("jdk.httpclient.keepalive.timeout")).isEqualTo("30");
     }
 
     @Test
-    void addressesOfBothFamiliesAreTried() throws Exception {
+    void alternatesIpv4AndIpv6Addresses() throws Exception {
         InetAddress[] all = new InetAddress[6];
         for (int i = 0; i < 3; i++) {
             all[i] = InetAddress.getByName("192.0.2." + i);
@@ -229,7 +229,7 @@ class ReceiverTest {
     }
 
     @Test
-    void aHeaderThatCannotBeSentIsRefusedAtTheStart() {
+    void rejectsNonAsciiHeaderAtStartup() {
         WebhookConfig config = new WebhookConfig(
                 Secret.of("http://hooks.example"),
                 Duration.ofSeconds(1),

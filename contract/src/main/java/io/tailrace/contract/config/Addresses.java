@@ -10,18 +10,21 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads addresses as they are pasted from consoles and other tools. Problems never quote the text: a URL may hold a password. */
+/**
+ * Parses and validates configured host names, database names and broker addresses. Recognizes common mistakes, such as
+ * a pasted URL. Errors never quote the input, which may contain a password.
+ */
 final class Addresses {
 
     static final String NO_URL =
-            "takes no URL or connection string; write its parts under the keys host, port, database, user, password and sslmode";
+            "must not be a URL or connection string; use the keys host, port, database, user, password and sslmode";
 
     static final ValueType<String> DATABASE_HOST = new ValueType<>("text", text -> host(text, NO_URL), text -> text);
     static final ValueType<String> LISTEN_HOST = new ValueType<>(
-            "text", text -> host(text, "takes no URL; write an address such as 127.0.0.1 or 0.0.0.0"), text -> text);
+            "text", text -> host(text, "must not be a URL; write an address such as 127.0.0.1 or 0.0.0.0"), text -> text);
     static final ValueType<String> DATABASE = new ValueType<>("text", Addresses::database, text -> text);
 
-    /** The driver takes several hosts, and the key {@code port} is that of the last. */
+    /** The driver accepts a list of hosts; the key {@code port} applies to the last one. */
     private static final Pattern ENDS_IN_PORT = Pattern.compile("(.*,)?(\\[.*]|[^:,]*):[^:,]*");
 
     private static final Pattern BROKER = Pattern.compile("(?:([\\w+.-]+)://)?([\\w.%:\\[\\]-]*:(\\d{1,5}))/?");
@@ -52,14 +55,14 @@ final class Addresses {
     }
 
     /**
-     * Brokers as comma-separated {@code host:port}.
+     * Normalizes a broker list to comma-separated {@code host:port}.
      *
-     * @throws IllegalArgumentException saying what to write instead
+     * @throws IllegalArgumentException if an address is invalid
      */
     static String brokers(String text, Map<String, String> properties) {
         if (text.contains("@")) {
             throw new IllegalArgumentException(
-                    "takes no user or password; write host:port, and the login as sasl.jaas.config under kafka.properties");
+                    "must not contain a user or password; write host:port, and set sasl.jaas.config under kafka.properties");
         }
         List<String> brokers = new ArrayList<>();
         for (String address : text.replaceAll("[,;\\s]+", " ").strip().split(" ", -1)) {

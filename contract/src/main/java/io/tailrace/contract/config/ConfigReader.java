@@ -15,19 +15,20 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * From the tree of a configuration file to the configuration, or to everything that is wrong with it. Strict: what is not known is an
- * error. Knows nothing of YAML: mappings are {@link Map}, sequences {@link List}, everything else is read by its text.
+ * Builds a {@link TailraceConfig} from a parsed configuration file, or reports all its problems. Unknown keys are
+ * errors. The input is independent of YAML: mappings are {@link Map}s, sequences are {@link List}s, and other values
+ * are read as strings.
  */
 public final class ConfigReader {
 
     private ConfigReader() {}
 
     /**
-     * Reads a whole file.
+     * Reads and validates a configuration.
      *
-     * @param tree its content
-     * @param lines where keys stand, by path ({@code router.routes.rules[0].topic}); may lack any
-     * @param surroundings for placeholders
+     * @param tree the parsed file
+     * @param lines line numbers by key path, such as {@code router.routes.rules[0].topic}; may be incomplete
+     * @param surroundings resolves placeholders
      */
     public static Outcome read(Map<String, ?> tree, Map<String, Integer> lines, Surroundings surroundings) {
         Section.Report report = new Section.Report(lines, new Placeholders(surroundings), knownPaths());
@@ -117,7 +118,7 @@ public final class ConfigReader {
         return retry(section, keys, Value.of(keys.byDefault()));
     }
 
-    /** A policy whose absent keys are those of a common one. */
+    /** Reads a retry policy; absent keys are inherited from the parent policy. */
     static Value<RetryPolicy> retry(Section section, Keys.Retry keys, Value<RetryPolicy> common) {
         RetryPolicy inherited = common.orElse(keys.byDefault());
         return section.make(() -> new RetryPolicy(
@@ -200,7 +201,7 @@ public final class ConfigReader {
         return all;
     }
 
-    /** Keys and the sections they stand in. */
+    /** Returns the paths of all keys and their enclosing sections. */
     private static List<String> knownPaths() {
         Set<String> paths = new LinkedHashSet<>();
         for (Key<?> key : Keys.ALL) {
@@ -214,9 +215,9 @@ public final class ConfigReader {
         return List.copyOf(paths);
     }
 
-    /** What became of a file. */
+    /** The result of reading a configuration: the configuration or its problems. */
     public sealed interface Outcome {
-        /** Takes one of the two ways. */
+        /** Applies the first function to a valid configuration, or the second to the problems. */
         <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused);
     }
 

@@ -5,12 +5,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The reference page of the configuration, printed from the keys themselves. */
+/** Generates the configuration reference page from the key definitions. */
 public final class ConfigReference {
 
     private ConfigReference() {}
 
-    /** The page, in Markdown, ending with a line end. */
+    /** Returns the page as Markdown, with a trailing newline. */
     public static String markdown() {
         StringBuilder page = new StringBuilder("""
                 # Configuration keys

@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What a dead command, or a dead event of a subscription, does to its key.
+ * Configures whether a dead command or subscription event stops later rows with the same ordering key.
  *
- * @param common of names that have none of their own
+ * @param common the default for names without an override
  * @param byName overrides by command name
  */
 public record DeadLetterPolicy(OnDeadLetter common, Map<String, OnDeadLetter> byName) {
 
-    /** Keys go on. */
+    /** Dead letters never stop their key. */
     public static final DeadLetterPolicy CONTINUE = of(OnDeadLetter.CONTINUE);
 
     public DeadLetterPolicy {
@@ -20,7 +20,7 @@ public record DeadLetterPolicy(OnDeadLetter common, Map<String, OnDeadLetter> by
         byName = Map.copyOf(byName);
     }
 
-    /** The same for all names. */
+    /** Creates a policy without overrides. */
     public static DeadLetterPolicy of(OnDeadLetter common) {
         return new DeadLetterPolicy(common, Map.of());
     }

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Which properties of the PostgreSQL JDBC driver {@code source.properties} accepts. */
+/** Validates the PostgreSQL JDBC driver properties configured under {@code source.properties}. */
 public final class DriverProperties {
 
     /** A class named here may read further properties, which the driver does not know. */
@@ -23,7 +23,7 @@ public final class DriverProperties {
             scramMaxIterations sendBufferSize sslfactoryarg sslNegotiation sslResponseTimeout sspiServiceClass tcpNoDelay useSpnego
             xmlFactoryFactory""");
 
-    /** By the reason for which they are refused. */
+    /** Forbidden properties, grouped by the reason shown to the user. */
     private static final Map<String, Set<String>> REFUSED = Map.of(
             "use the key of the same name, one level up",
                     names("user password sslmode sslrootcert sslcert sslkey sslpassword"),
@@ -43,14 +43,18 @@ public final class DriverProperties {
 
     private DriverProperties() {}
 
-    /** All names that are either passed or refused. */
+    /** Returns all known property names, allowed or forbidden. */
     public static List<String> classified() {
         return Stream.concat(Stream.of(PLUG_INS, PASSED), REFUSED.values().stream())
                 .flatMap(Set::stream)
                 .toList();
     }
 
-    /** Why a property is refused, given the names of all that are configured. */
+    /**
+     * Returns why a property is rejected, or empty if it is allowed.
+     *
+     * @param configured the names of all configured properties
+     */
     static Optional<String> problem(String name, Set<String> configured) {
         for (Map.Entry<String, Set<String>> refused : REFUSED.entrySet()) {
             if (refused.getValue().stream().anyMatch(name::equalsIgnoreCase)) {

@@ -3,14 +3,14 @@ package io.tailrace.contract.config;
 import java.time.Duration;
 
 /**
- * The engine that reads the WAL.
+ * Settings of the engine, which copies rows from the WAL to Kafka.
  *
- * @param pollInterval how long Debezium's queue collects changes before a batch that is not full: the floor of latency
- * @param maxBatchSize most rows that are handed on at once
- * @param maxQueueSize rows read ahead, more than {@code maxBatchSize}
- * @param maxQueueBytes bytes read ahead: what bounds the heap with large payloads
- * @param heartbeatInterval how often a transactional heartbeat message is written, so that the slot moves while the tables are idle
- * @param stopTimeout how long a stop may take before the process gives up on Debezium
+ * @param pollInterval how long Debezium waits before it delivers a partial batch; a lower bound on latency
+ * @param maxBatchSize maximum rows per batch
+ * @param maxQueueSize maximum rows read ahead; must exceed {@code maxBatchSize}
+ * @param maxQueueBytes maximum bytes read ahead; bounds heap use with large payloads
+ * @param heartbeatInterval time between transactional heartbeats, which advance the slot while the tables are idle
+ * @param stopTimeout how long shutdown waits for Debezium
  */
 public record EngineConfig(
         Duration pollInterval,

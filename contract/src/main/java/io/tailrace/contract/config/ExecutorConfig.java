@@ -8,18 +8,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The executor of commands.
+ * Settings of the executor, which runs command handlers.
  *
- * @param workers handlers that run at the same time, and so connections to the database
- * @param retry policy of commands
+ * @param workers number of concurrent handlers, each with a database connection
+ * @param retry default retry policy of commands
  * @param retryByName overrides by command name
- * @param handlerTimeout longest run of a handler; longer work is declared external
- * @param onMissingHandler what becomes of a command that no handler is registered for
- * @param stopTimeout how long a stop waits for running handlers
- * @param switchedOff command names that do not run here, each with the reason for people; their commands wait
- * @param externalLease how long the claim of an external handler lasts that is not renewed
- * @param webhooks by command name
- * @param onDeadLetter what dead commands do to their keys
+ * @param handlerTimeout time limit of a handler; longer work needs an external handler
+ * @param onMissingHandler treatment of commands without a registered handler
+ * @param stopTimeout how long shutdown waits for running handlers
+ * @param switchedOff command names disabled in this process, each with a reason; their commands wait
+ * @param externalLease how long an external handler's claim lasts without renewal
+ * @param webhooks webhooks by command name
+ * @param onDeadLetter whether dead commands stop their keys
  */
 public record ExecutorConfig(
         int workers,
@@ -33,14 +33,14 @@ public record ExecutorConfig(
         Map<String, WebhookConfig> webhooks,
         DeadLetterPolicy onDeadLetter) {
 
-    /** How long the claim of an external handler lasts when nothing is said. */
+    /** The default lease of an external handler. */
     public static final Duration EXTERNAL_LEASE = Duration.ofMinutes(5);
 
-    /** What becomes of a command that no handler is registered for. */
+    /** The treatment of a row that has no registered handler. */
     public enum MissingHandler {
-        /** It is dead at the first attempt. */
+        /** The row becomes a dead letter at its first attempt. */
         DEAD,
-        /** It waits, without using an attempt, for a worker that has one. */
+        /** The row waits for an executor that has the handler, without using an attempt. */
         WAIT
     }
 
@@ -64,7 +64,7 @@ public record ExecutorConfig(
         });
     }
 
-    /** With nothing switched off, and no webhooks. */
+    /** Creates settings without disabled names or webhooks. */
     public ExecutorConfig(
             int workers,
             RetryPolicy retry,
@@ -75,7 +75,7 @@ public record ExecutorConfig(
         this(workers, retry, retryByName, handlerTimeout, onMissingHandler, stopTimeout, Map.of());
     }
 
-    /** Without webhooks; no key stops. */
+    /** Creates settings without webhooks, in which dead letters do not stop their keys. */
     public ExecutorConfig(
             int workers,
             RetryPolicy retry,
@@ -97,7 +97,7 @@ public record ExecutorConfig(
                 DeadLetterPolicy.CONTINUE);
     }
 
-    /** The same with external handlers whose claims last for this long, and with these webhooks. */
+    /** Returns a copy with the given external lease and webhooks. */
     public ExecutorConfig with(Duration lease, Map<String, WebhookConfig> hooks) {
         return new ExecutorConfig(
                 workers,
@@ -112,7 +112,7 @@ public record ExecutorConfig(
                 onDeadLetter);
     }
 
-    /** The same with keys that stop at dead letters, or do not. */
+    /** Returns a copy with the given dead letter policy. */
     public ExecutorConfig with(DeadLetterPolicy policy) {
         return new ExecutorConfig(
                 workers,
@@ -127,12 +127,12 @@ public record ExecutorConfig(
                 policy);
     }
 
-    /** The policy of a command: the override of its name, else that of its name without a version, else the common one. */
+    /** Returns a command's retry policy: by exact name, else by unversioned name, else the default. */
     public RetryPolicy policyOf(String commandName) {
         return ofName(retryByName, commandName, retry);
     }
 
-    /** Whether the key of a command stops when it is a dead letter; found like {@link #policyOf}. */
+    /** Whether a dead command stops its key. Overrides are resolved as in {@link #policyOf}. */
     public boolean haltsKey(String commandName) {
         return ofName(onDeadLetter.byName(), commandName, onDeadLetter.common()) == OnDeadLetter.HALT_KEY;
     }

@@ -3,11 +3,10 @@ package io.tailrace.contract.config;
 import java.util.Objects;
 
 /**
- * The HTTP listener for metrics and health.
+ * Settings of the HTTP listener for metrics and health.
  *
- * @param enabled whether there is one
- * @param host address to listen on; loopback unless said otherwise
- * @param port 0 takes a free one
+ * @param host listen address; loopback by default
+ * @param port listen port; 0 selects a free port
  */
 public record HttpConfig(boolean enabled, String host, int port) {
 

@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The Kafka cluster.
+ * Connection settings of the Kafka cluster.
  *
  * @param bootstrapServers comma-separated {@code host:port}
- * @param properties for every client (security settings, mostly); values may be secret and are never printed
- * @param fromFiles the properties whose values name a file
+ * @param properties passed to every client; values may be secret and are never printed
+ * @param fromFiles the properties whose values are read from files
  */
 public record KafkaConfig(String bootstrapServers, Map<String, String> properties, Map<String, Secret> fromFiles) {
 
@@ -19,12 +19,12 @@ public record KafkaConfig(String bootstrapServers, Map<String, String> propertie
         fromFiles = Map.copyOf(fromFiles);
     }
 
-    /** With values that never change. */
+    /** Creates settings without file-backed properties. */
     public KafkaConfig(String bootstrapServers, Map<String, String> properties) {
         this(bootstrapServers, properties, Map.of());
     }
 
-    /** The properties with their files read again. */
+    /** Returns the properties after rereading file-backed values. */
     public Map<String, String> currentProperties() {
         Map<String, String> current = new HashMap<>(properties);
         fromFiles.forEach((name, secret) -> current.put(name, secret.current()));

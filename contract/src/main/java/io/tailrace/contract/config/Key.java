@@ -4,13 +4,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key of the configuration file. Reading, checking, suggestions and the reference page are all made from it.
+ * Defines one configuration key: path, type, default and description. Parsing, validation, suggestions and the
+ * reference page all use this definition.
  *
- * @param path from the top of the file, such as {@code engine.poll-interval}; {@code []} stands for the elements of a list, {@code *}
- *     for a name that the user chooses
- * @param byDefault as it would be written, placeholders included; null when the key is required
- * @param inherited for the reference page, if an absent key takes its value from another key; overrides {@code byDefault}
- * @param description for the reference page: what the key does, what special values mean
+ * @param path full path, such as {@code engine.poll-interval}; {@code []} denotes a list element, {@code *} a
+ *     user-chosen name
+ * @param byDefault the default in file syntax, placeholders included; null if the key is required
+ * @param inherited the reference page's text if the default comes from another key; takes precedence over the default
+ * @param description the text for the reference page
  */
 record Key<T extends Comparable<? super T>>(
         String path,
@@ -28,7 +29,7 @@ record Key<T extends Comparable<? super T>>(
         return new Key<>(path, type, byDefault, from, description);
     }
 
-    /** The same key at another place, for settings that several sections share. */
+    /** Returns a copy with another path, for settings that several sections share. */
     Key<T> at(String otherPath) {
         return new Key<>(otherPath, type, byDefault, inherited, description);
     }

@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What becomes of events that nobody handles in this process.
+ * Configures how a subscription treats events whose handler is missing or disabled in this process.
  *
- * @param onMissingHandler when no handler is registered for one
- * @param switchedOff names whose handlers are not called here, each with the reason for people; their events wait
+ * @param onMissingHandler treatment of events without a registered handler
+ * @param switchedOff disabled event names, each with a reason; their events wait
  */
 public record MissingConfig(MissingHandler onMissingHandler, Map<String, String> switchedOff) {
 
-    /** As it is when nothing is said. */
+    /** Events without a handler become dead letters, and no name is disabled. */
     public static final MissingConfig DEFAULT = new MissingConfig(MissingHandler.DEAD, Map.of());
 
     public MissingConfig {

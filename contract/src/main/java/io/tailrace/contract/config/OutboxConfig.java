@@ -4,13 +4,12 @@ import io.tailrace.contract.record.OutboxMode;
 import java.util.Objects;
 
 /**
- * The application's events.
+ * Configures how handlers write events.
  *
- * @param mode what they are in the database
+ * @param mode as table rows or as WAL messages
  */
 public record OutboxConfig(OutboxMode mode) {
 
-    /** What a file gets that does not say. */
     public static final OutboxConfig DEFAULT = new OutboxConfig(OutboxMode.TABLE);
 
     public OutboxConfig {

@@ -7,8 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Fills in {@code ${NAME}}, {@code ${NAME:-otherwise}} and {@code ${file:/path}}; {@code $${} stands for a literal {@code ${}. What
- * was filled in is not looked at again: a secret that holds a dollar sign is a secret, not a placeholder.
+ * Substitutes environment variables and file contents in configuration values.
+ *
+ * <p>Supports {@code ${NAME}}, {@code ${NAME:-default}} and {@code ${file:/path}}; a doubled dollar sign escapes a
+ * placeholder. Substitution is not recursive, so a secret may contain placeholder syntax.
  */
 final class Placeholders {
 
@@ -28,7 +30,7 @@ final class Placeholders {
         return text.contains("${" + FILE);
     }
 
-    /** A value that was filled in from a text, and follows the files that the text names. */
+    /** Wraps a resolved value in a secret that can reread the files referenced by {@code text}. */
     Secret secret(String text, String filled) {
         if (!namesFile(text)) {
             return Secret.of(filled);
@@ -61,7 +63,7 @@ final class Placeholders {
             } else if (inner.startsWith(FILE)) {
                 String content = file(inner.substring(FILE.length()));
                 if (content.isEmpty() && !acceptsEmptyFile) {
-                    throw new Unreadable("names a file that is empty, as it is while it is rewritten");
+                    throw new Unreadable("refers to an empty file, which may be in the middle of a rewrite");
                 }
                 filled.append(content);
             } else {
@@ -92,7 +94,7 @@ final class Placeholders {
 
     private String file(String path) throws Unreadable {
         try {
-            // Editors and `echo` end a file with a line end that is not part of the secret.
+            // Editors and `echo` append a newline that is not part of the secret.
             return surroundings.file(path).replaceFirst("\\r?\\n\\z", "");
         } catch (IOException unreadable) {
             throw new Unreadable("names the file %s, which cannot be read (%s)"

@@ -4,11 +4,11 @@ import java.util.Objects;
 import java.util.OptionalInt;
 
 /**
- * What is wrong with one key of the configuration.
+ * A validation error for one configuration key.
  *
- * @param key its path from the top of the file
- * @param line where it stands in the file, from 1, if it stands there
- * @param message what is wrong and, where there is something to suggest, what was probably meant; never holds a secret
+ * @param key the full path of the key
+ * @param line the 1-based line number; empty if the key is not in the file
+ * @param message the error, possibly with a suggestion; never contains a secret
  */
 public record Problem(String key, OptionalInt line, String message) {
 
@@ -18,7 +18,7 @@ public record Problem(String key, OptionalInt line, String message) {
         Objects.requireNonNull(message, "message");
     }
 
-    /** {@code line 7: engine.poll-interval: needs a unit: ms, s, m, h or d}. */
+    /** Formats the problem, for example {@code line 7: engine.poll-interval: needs a unit: ms, s, m, h or d}. */
     @Override
     public String toString() {
         return (line.isPresent() ? "line " + line.getAsInt() + ": " : "") + (key.isEmpty() ? "" : key + ": ") + message;

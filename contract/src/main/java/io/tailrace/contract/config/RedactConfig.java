@@ -7,19 +7,19 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What is secret.
+ * Configures which payload fields and headers are secret, and when they are erased.
  *
- * @param events paths by pattern of names
- * @param commands paths by pattern of names
- * @param scrub when secret values are taken out of the rows themselves
+ * @param events secret paths by event name pattern
+ * @param commands secret paths by command name pattern
+ * @param scrub when secrets are erased from database rows
  */
 public record RedactConfig(Map<String, List<String>> events, Map<String, List<String>> commands, Scrub scrub) {
 
-    /** When secret values are taken out of the rows themselves. */
+    /** When secrets are erased from database rows. */
     public enum Scrub {
-        /** Once nobody needs them any more. */
+        /** As soon as the row is finished. */
         ON_DONE,
-        /** They stay until the row goes. */
+        /** Secrets remain until the row is deleted. */
         NEVER
     }
 
@@ -33,12 +33,12 @@ public record RedactConfig(Map<String, List<String>> events, Map<String, List<St
         Secrets.of(events, commands);
     }
 
-    /** Ready for use. */
+    /** Returns the compiled secret paths. */
     public Secrets secrets() {
         return Secrets.of(events, commands);
     }
 
-    /** Whether somebody waits to hear which rows are done, and takes the secrets out of them. */
+    /** Whether secrets are configured and must be erased from finished rows. */
     public boolean scrubs() {
         return scrub == Scrub.ON_DONE && !secrets().isEmpty();
     }

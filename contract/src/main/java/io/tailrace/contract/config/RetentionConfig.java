@@ -3,11 +3,11 @@ package io.tailrace.contract.config;
 import java.time.Duration;
 
 /**
- * How long the tables keep what nobody needs any more. Zero keeps it for ever.
+ * Configures how long finished rows and dead letters are kept. A retention of zero is unlimited.
  *
- * @param done rows that were delivered, run or cancelled
- * @param dead letters, and the rows of commands that died, since they died
- * @param every how often it is looked for such rows
+ * @param done retention of delivered, completed and cancelled rows
+ * @param dead retention of dead letters and dead command rows, counted from the final failure
+ * @param every time between purges
  */
 public record RetentionConfig(Duration done, Duration dead, Duration every) {
 
@@ -21,12 +21,11 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
         Keys.RETENTION_EVERY.require(every);
     }
 
-    /** How long the inbox remembers a handled event: a replayed dead letter must still meet that row. Zero is for ever. */
+    /** Returns the retention of inbox rows, which a replayed dead letter must still find. Zero is unlimited. */
     public Duration inbox() {
         return done.isZero() || done.compareTo(dead) >= 0 ? done : dead;
     }
 
-    /** What a file gets that does not say. */
     public static RetentionConfig byDefault() {
         return new RetentionConfig(DONE, DEAD, EVERY);
     }

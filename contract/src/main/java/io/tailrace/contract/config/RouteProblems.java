@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What is wrong with routes, whatever comes: patterns that take nothing, rules that can never win, topics that are not theirs. Pure. */
+/**
+ * Validates routing rules before any event is routed. Rejects duplicate patterns, patterns that match no name, illegal
+ * or internal topics, and a legacy topic equal to the topic.
+ */
 public final class RouteProblems {
 
     private RouteProblems() {}
 
     /**
-     * Everything, rule by rule.
+     * Returns one list of problems per rule, in rule order; a valid rule has an empty list.
      *
-     * @param rules null stands for one that cannot be read
-     * @param topics of the namespace
-     * @param subscriptions whose topics no route may write either
-     * @return for each rule, in their order, what is wrong with it; empty lists for those that are right
+     * @param subscriptions subscription names, whose internal topics are also reserved
      */
     public static List<List<String>> of(List<Rule> rules, Topics topics, List<String> subscriptions) {
         List<List<String>> problems = new ArrayList<>();
@@ -37,7 +37,7 @@ public final class RouteProblems {
             rule.topic().ifPresent(topic -> target("topic", topic, pattern, topics, subscriptions, found));
             rule.legacyTopic().ifPresent(topic -> target("legacy-topic", topic, pattern, topics, subscriptions, found));
             if (rule.legacyTopic().isPresent() && rule.legacyTopic().equals(rule.topic())) {
-                found.add("legacy-topic is the topic itself: each event would be there twice; delete it");
+                found.add("legacy-topic equals topic, so each event would be published twice; remove legacy-topic");
             }
         }
         return problems;

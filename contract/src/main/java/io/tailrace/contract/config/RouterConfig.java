@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The router.
+ * Settings of the router, which routes, schedules and retries rows.
  *
- * @param routes where events go
- * @param retry of events that no route names
- * @param guarantee of the Streams topology
- * @param commitInterval of its transactions: half the latency of a row, and the price of a commit
+ * @param routes the routing rules for events
+ * @param retry retry policy of events whose rule has none
+ * @param guarantee processing guarantee of the Kafka Streams topology
+ * @param commitInterval time between commits; trades latency against commit overhead
  * @param threads stream threads of this instance
- * @param stateDirectory for the lanes' stores; must survive a restart for a fast one
- * @param instanceId static membership: unique for each instance, stable over its restarts
- * @param streamsErrorHeaders whether dead letters carry their trail under the names of Kafka Streams as well
+ * @param stateDirectory directory of the state stores; must be persistent for fast restarts
+ * @param instanceId static group member id; unique per instance and stable across restarts
+ * @param streamsErrorHeaders whether dead letters also carry the error headers of Kafka Streams
  */
 public record RouterConfig(
         RoutesConfig routes,
@@ -27,11 +27,11 @@ public record RouterConfig(
         String instanceId,
         boolean streamsErrorHeaders) {
 
-    /** What a reader of the routed topics may rely on. */
+    /** The delivery guarantee for consumers of destination topics. */
     public enum Guarantee {
-        /** Each row once, for {@code read_committed} readers. */
+        /** Consumers with {@code read_committed} see each row once. */
         EXACTLY_ONCE,
-        /** Each row once or more, some milliseconds sooner. */
+        /** Consumers may see duplicates; latency is a few milliseconds lower. */
         AT_LEAST_ONCE
     }
 
@@ -45,13 +45,13 @@ public record RouterConfig(
         Keys.THREADS.require(threads);
     }
 
-    /** The same with other routes, and the policy of events whose rule has none. */
+    /** Returns a copy with the given routes and default retry policy. */
     public RouterConfig with(RoutesConfig changed, RetryPolicy policy) {
         return new RouterConfig(
                 changed, policy, guarantee, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders);
     }
 
-    /** With dead letters that carry Tailrace's own headers alone. */
+    /** Creates settings without the error headers of Kafka Streams. */
     public RouterConfig(
             RoutesConfig routes,
             RetryPolicy retry,

@@ -8,13 +8,13 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Where events go: rules by name pattern, the most specific wins; what no rule takes goes the default way. What of an event is secret is
- * not said here but in {@link RedactConfig}, for commands are no rule's.
+ * The rules that map event names to destination topics. The most specific pattern wins; unmatched events take the
+ * default route. Secrets are configured in {@link RedactConfig}, because they also apply to commands.
  *
- * @param byDefault the way of an event that no rule takes
- * @param audit whether what no rule takes is copied to the audit feed
- * @param onDeadLetter of what no rule takes, and of what has no name to be taken by
- * @param rules overrides
+ * @param byDefault the route of unmatched events
+ * @param audit whether unmatched events are copied to the audit feed
+ * @param onDeadLetter applies to unmatched events and to events without a valid name
+ * @param rules overrides of the default route
  */
 public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDeadLetter, List<Rule> rules) {
 
@@ -22,19 +22,19 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
     public enum Default {
         /** {@code <ns>.events.<first segment>}. */
         CONTEXT,
-        /** There is none: an unlisted name is "no route". */
+        /** No default route; unmatched events fail with {@code no-route}. */
         NONE
     }
 
     /**
-     * One override.
+     * A routing rule for the events that match a name pattern.
      *
      * @param pattern a {@link io.tailrace.contract.route.RoutePattern}
      * @param topic a {@link io.tailrace.contract.route.TopicTemplate}; empty for the topic of the default route
-     * @param legacyTopic a second topic while readers move from one to the other: each event goes to both in one transaction
-     * @param partitionKey key of the records there
-     * @param retry waits and attempts; empty for the router's
-     * @param onDeadLetter what a dead letter does to its key
+     * @param legacyTopic a second topic for migrating consumers; each event is written to both in one transaction
+     * @param partitionKey the record key at the destination
+     * @param retry the retry policy; empty for the router's default
+     * @param onDeadLetter whether a dead letter stops its key
      * @param audit whether these events are copied to the audit feed
      */
     public record Rule(
@@ -46,12 +46,12 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
             OnDeadLetter onDeadLetter,
             boolean audit) {
 
-        /** To a topic, with all else as it is without a rule. */
+        /** Creates a rule with default settings. */
         public Rule(String pattern, String topic) {
             this(pattern, topic, true);
         }
 
-        /** To a topic, with or without a copy on the audit feed. */
+        /** Creates a rule with default settings except for {@code audit}. */
         public Rule(String pattern, String topic, boolean audit) {
             this(
                     pattern,
@@ -72,33 +72,33 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
             Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         }
 
-        /** The same, to a second topic as well. */
+        /** Returns a copy that also writes to a legacy topic. */
         public Rule withLegacyTopic(String template) {
             return new Rule(pattern, topic, Optional.of(template), partitionKey, retry, onDeadLetter, audit);
         }
 
-        /** The same under another key. */
+        /** Returns a copy with the given partition key. */
         public Rule with(PartitionKey key) {
             return new Rule(pattern, topic, legacyTopic, key, retry, onDeadLetter, audit);
         }
 
-        /** The same with waits of its own. */
+        /** Returns a copy with the given retry policy. */
         public Rule with(RetryPolicy policy) {
             return new Rule(pattern, topic, legacyTopic, partitionKey, Optional.of(policy), onDeadLetter, audit);
         }
 
-        /** The same with another end of a key. */
+        /** Returns a copy with the given dead letter behaviour. */
         public Rule with(OnDeadLetter end) {
             return new Rule(pattern, topic, legacyTopic, partitionKey, retry, end, audit);
         }
     }
 
-    /** With copies on the audit feed, and keys that go on. */
+    /** Creates audited routes in which dead letters do not stop their keys. */
     public RoutesConfig(Default byDefault, List<Rule> rules) {
         this(byDefault, true, rules);
     }
 
-    /** With keys that go on. */
+    /** Creates routes in which dead letters do not stop their keys. */
     public RoutesConfig(Default byDefault, boolean audit, List<Rule> rules) {
         this(byDefault, audit, OnDeadLetter.CONTINUE, rules);
     }

@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code router.routes:}, and what its rules say against each other. */
+/** Reads and validates the {@code router.routes} section of the configuration. */
 final class RoutesReader {
 
     private RoutesReader() {}
 
-    /** @param subscriptions whose topics no rule may name */
+    /** @param subscriptions subscription names, whose internal topics no rule may use */
     static Value<RoutesConfig> read(
             Section section, Value<Namespace> namespace, Value<RetryPolicy> common, List<String> subscriptions) {
         List<Section> elements = section.list("rules");
@@ -46,7 +46,7 @@ final class RoutesReader {
                 element.get(Keys.RULE_AUDIT, audit)));
     }
 
-    /** Of the rules that can be read: those that cannot are reported already. */
+    /** Validates the rules that were parsed; the others have been reported already. */
     private static void report(
             List<Section> elements, List<Value<Rule>> rules, Topics topics, List<String> subscriptions) {
         List<Section> places = new ArrayList<>();

@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** A value that no log, metric, console or error message may show. */
+/** Wraps a configuration value, such as a password, so that it is never printed or logged. */
 public final class Secret {
 
     private final String value;
@@ -12,24 +12,24 @@ public final class Secret {
     private final Supplier<Optional<String>> reread;
     private volatile String latest;
 
-    /** @param reread empty while the value cannot be read */
+    /** @param reread returns the current value, or empty while it cannot be read */
     Secret(String value, Supplier<Optional<String>> reread) {
         this.value = Objects.requireNonNull(value);
         this.reread = reread;
         this.latest = value;
     }
 
-    /** Wraps a value. */
+    /** Wraps a constant value. */
     public static Secret of(String value) {
         return new Secret(value, Optional::empty);
     }
 
-    /** The value as it was when the configuration was read. */
+    /** Returns the value as of the time the configuration was read. */
     public String reveal() {
         return value;
     }
 
-    /** The value with its files read again, for a login. While a file cannot be read, the last value that could. */
+    /** Rereads a file-backed value for a new login. Returns the last known value while a file is unreadable. */
     public String current() {
         reread.get().ifPresent(read -> latest = read);
         return latest;

@@ -14,15 +14,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One mapping of the file while it is read. Its single values are read at once, as {@link Keys} declares them; sections and lists
- * are read on request, and any other name is unknown. Problems are collected, not
- * thrown, so that all are reported at once.
+ * Reads one mapping of the configuration file and collects its problems. Scalars declared in {@link Keys} are parsed on
+ * construction, nested sections and lists on request; any other name is reported as unknown. Problems are not thrown,
+ * so that all can be reported together.
  */
 final class Section {
 
     private final String path;
 
-    /** The start of the paths of its keys in {@link Keys}, such as {@code sources[].}. */
+    /** The path prefix of this section's keys in {@link Keys}, such as {@code sources[].}. */
     private final String prefix;
 
     private final Map<String, Object> values = new HashMap<>();
@@ -50,22 +50,21 @@ final class Section {
         return new Section("", "", tree, report);
     }
 
-    /** From the top of the file. */
     String path() {
         return path;
     }
 
-    /** Whether this section says anything under a name, be it that it has no value. */
+    /** Whether the key is present, even without a value. */
     boolean has(String name) {
         return node.containsKey(name);
     }
 
-    /** A problem of what stands under a name. */
+    /** Reports a problem with one key of this section. */
     void report(String name, String problem) {
         report.add(pathOf(name), problem);
     }
 
-    /** A problem of the section itself. */
+    /** Reports a problem with the section as a whole. */
     void report(String problem) {
         report.add(path, problem);
     }
@@ -76,17 +75,17 @@ final class Section {
         return new Value<>((T) values.get(key.name()));
     }
 
-    /** For use inside {@link #make}, which it ends if the value has a problem. */
+    /** Returns a key's value. Call only inside {@link #make}, which is aborted if the value is invalid. */
     <T extends Comparable<? super T>> T get(Key<T> key) {
         return value(key).get();
     }
 
-    /** The same with a value for a key that is absent. */
+    /** Like {@link #get(Key)}, but returns {@code inherited} if the key is absent. */
     <T extends Comparable<? super T>> T get(Key<T> key, T inherited) {
         return has(key.name()) ? get(key) : inherited;
     }
 
-    /** A list of single values with commas between them; anything else as it is. */
+    /** Joins a list of strings with commas; returns any other value unchanged. */
     private static @Nullable Object joined(@Nullable Object found) {
         return found instanceof List<?> elements && elements.stream().allMatch(String.class::isInstance)
                 ? String.join(",", elements.stream().map(String.class::cast).toList())
@@ -106,12 +105,11 @@ final class Section {
         }
     }
 
-    /** The text that was read under a name, as a secret that follows its files. */
+    /** Wraps a key's resolved value in a secret that can reread its files. */
     Secret secret(String name, String text) {
         return report.placeholders.secret(String.valueOf(node.get(name)), text);
     }
 
-    /** Whether the value under a name comes from a file. */
     boolean namesFile(String name) {
         return Placeholders.namesFile(String.valueOf(node.get(name)));
     }
@@ -134,7 +132,7 @@ final class Section {
         return key.byDefault();
     }
 
-    /** A mapping below; empty when it is not there. */
+    /** Returns a nested section, which is empty if absent. */
     Section section(String name) {
         return section(name, name);
     }
@@ -143,7 +141,7 @@ final class Section {
         taken.add(name);
         Object found = node.get(name);
         if (found != null && !(found instanceof Map)) {
-            report.add(pathOf(name), "must be a section with keys of its own");
+            report.add(pathOf(name), "must be a section with nested keys");
         }
         return new Section(
                 pathOf(name), prefix + declaredAs + ".", found instanceof Map<?, ?> map ? map : Map.of(), report);
@@ -166,13 +164,13 @@ final class Section {
             if (elements.get(i) instanceof Map<?, ?> map) {
                 sections.add(new Section(at, prefix + name + "[].", map, report));
             } else {
-                report.add(at, "must be a section with keys of its own");
+                report.add(at, "must be a section with nested keys");
             }
         }
         return sections;
     }
 
-    /** The same; a list that is empty or not there is a problem. */
+    /** Like {@link #list}, but reports {@code problem} if the list is absent or empty. */
     List<Section> filledList(String name, String problem) {
         Object found = node.get(name);
         if (found == null || (found instanceof List<?> elements && elements.isEmpty())) {
@@ -181,7 +179,7 @@ final class Section {
         return list(name);
     }
 
-    /** All mappings below, by names that the user chose. */
+    /** Returns all nested sections by their user-chosen names. */
     Map<String, Section> sections() {
         Map<String, Section> named = new TreeMap<>();
         for (Object name : node.keySet()) {
@@ -190,19 +188,19 @@ final class Section {
         return named;
     }
 
-    /** All values below, by names that the user chose; nested names are joined by dots. */
+    /** Returns all values by their user-chosen names; nested names are joined with dots. */
     Map<String, String> texts() {
         Map<String, String> texts = new HashMap<>();
         collect("", node, texts);
         return texts;
     }
 
-    /** Those of {@link #texts()} that name a file, as secrets that follow it. */
+    /** Returns the file-backed values found by an earlier call of {@link #texts()}. */
     Map<String, Secret> textsFromFiles() {
         return fromFiles;
     }
 
-    /** All lists of texts below, by names that the user chose. */
+    /** Returns all string lists by their user-chosen names. */
     Map<String, List<String>> lists() {
         Map<String, List<String>> lists = new TreeMap<>();
         node.forEach((key, found) -> {
@@ -211,13 +209,13 @@ final class Section {
             if (found instanceof List<?> elements && elements.stream().allMatch(String.class::isInstance)) {
                 lists.put(name, elements.stream().map(String.class::cast).toList());
             } else {
-                report.add(pathOf(name), "must be a list of texts");
+                report.add(pathOf(name), "must be a list of strings");
             }
         });
         return lists;
     }
 
-    /** A list of texts; one that is empty or not there is a problem. */
+    /** Reads a required, non-empty list of strings. */
     Value<List<String>> texts(Key<?> key) {
         String name = key.name();
         taken.add(name);
@@ -225,7 +223,7 @@ final class Section {
         if (!(found instanceof List<?> elements)
                 || elements.isEmpty()
                 || !elements.stream().allMatch(String.class::isInstance)) {
-            report.add(pathOf(name), "must be a list of texts, with one at least");
+            report.add(pathOf(name), "must be a non-empty list of strings");
             return Value.missing();
         }
         return Value.of(elements.stream().map(String.class::cast).toList());
@@ -242,7 +240,7 @@ final class Section {
             }
             try {
                 if (texts.containsKey(name)) {
-                    throw new Unreadable("stands there twice, nested and with dots; keep one of them");
+                    throw new Unreadable("is set twice, in nested and in dotted form; remove one");
                 }
                 if (found == null) {
                     throw new Unreadable("has no value; write '' for an empty one");
@@ -261,12 +259,15 @@ final class Section {
         });
     }
 
-    /** Makes the value of this section, unless a part of it is missing; what the parts say against each other is a problem. */
+    /**
+     * Builds this section's value; the result is missing if any input is. An {@link IllegalArgumentException} is
+     * reported as a problem of the section.
+     */
     <T> Value<T> make(Supplier<T> maker) {
         return make(path, maker);
     }
 
-    /** Makes the value that one key of this section names. */
+    /** Like {@link #make(Supplier)}, but reports a problem against the given key. */
     <T> Value<T> make(Key<?> key, Supplier<T> maker) {
         return make(key.path(), maker);
     }
@@ -317,7 +318,7 @@ final class Section {
         return path.isEmpty() ? name : path + "." + name;
     }
 
-    /** What was read of a key or section, or that a problem was reported instead. */
+    /** A parsed configuration value, which is missing if a problem was reported for it. */
     record Value<T>(@Nullable T orNull) {
 
         static <T> Value<T> of(T value) {
@@ -328,7 +329,7 @@ final class Section {
             return new Value<>(null);
         }
 
-        /** Any value will do in place of a missing one: it only lets the checks go on. */
+        /** Substitutes a fallback for a missing value, so that validation can continue. */
         T orElse(T other) {
             return orNull == null ? other : orNull;
         }
@@ -340,7 +341,7 @@ final class Section {
             return orNull;
         }
 
-        /** The problem is reported already. */
+        /** Aborts building a value whose input has already been reported as invalid. */
         static final class Missing extends RuntimeException {
             private static final long serialVersionUID = 1L;
 
@@ -350,7 +351,7 @@ final class Section {
         }
     }
 
-    /** What all sections of one file share. */
+    /** The parsing state and problems shared by all sections of one file. */
     static final class Report {
 
         private final Map<String, Integer> lines;
@@ -374,7 +375,7 @@ final class Section {
             problems.add(new Problem(shown, line == null ? OptionalInt.empty() : OptionalInt.of(line), message));
         }
 
-        /** All of them, in the order of the file; those of keys that do not stand there come last. */
+        /** Returns all problems in line order; those without a line come last. */
         List<Problem> problems() {
             List.copyOf(sections).forEach(Section::reportUnknown);
             return problems.stream()

@@ -7,19 +7,18 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * One PostgreSQL database whose tables are captured and whose commands are run.
+ * Connection settings of one PostgreSQL database whose events and commands Tailrace processes.
  *
- * @param name the database, unless another one is given: slot, publication, {@code ce_source}, groups and transactional ids are named
- *     after it
- * @param host for the engine a direct address; the other parts may use a pooler
+ * @param name used in the slot, publication, {@code ce_source}, groups and transactional ids; defaults to the database
+ *     name
+ * @param host the engine needs a direct address; the other parts may use a pooler
  * @param port 1 to 65535
- * @param database its name
- * @param user needs LOGIN and REPLICATION for the engine, and the tables for the executor
- * @param password of that user, may be empty
+ * @param user needs LOGIN and REPLICATION for the engine, and table privileges for the executor
+ * @param password may be empty
  * @param sslMode disable, allow, prefer, require, verify-ca or verify-full
- * @param tables where the tables stand
- * @param properties further properties of the JDBC driver: the TLS keys that are set, {@code source.properties}, and {@code user} if it
- *     comes from a file
+ * @param tables the schema and table names
+ * @param properties additional JDBC driver properties: the configured TLS keys, {@code source.properties}, and {@code
+ *     user} if it comes from a file
  */
 public record SourceConfig(
         String name,
@@ -32,7 +31,7 @@ public record SourceConfig(
         TableNames tables,
         Map<String, Secret> properties) {
 
-    /** As long as the name of a database. */
+    /** PostgreSQL's limit for database names. */
     static final int MAX_NAME_LENGTH = 63;
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1," + MAX_NAME_LENGTH + "}");
@@ -47,14 +46,14 @@ public record SourceConfig(
         Objects.requireNonNull(tables, "tables");
         properties = Map.copyOf(properties);
         Keys.SOURCE_PORT.require(port);
-        // A database may be called anything.
+        // The default name is exempt, because a database name may contain any character.
         if (!name.equals(database) && !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name '%s' must be 1 to %d characters of A-Z, a-z, 0-9, '_', '-' and '.'"
                     .formatted(name, MAX_NAME_LENGTH));
         }
     }
 
-    /** A source without further driver properties. */
+    /** Creates a source without additional driver properties. */
     public SourceConfig(
             String name,
             String host,
@@ -67,13 +66,13 @@ public record SourceConfig(
         this(name, host, port, database, user, password, sslMode, tables, Map.of());
     }
 
-    /** A source that is called as its database. */
+    /** Creates a source named after its database. */
     public SourceConfig(
             String host, int port, String database, String user, Secret password, String sslMode, TableNames tables) {
         this(database, host, port, database, user, password, sslMode, tables);
     }
 
-    /** With the values that its secret files hold now, as the next login uses them. */
+    /** Returns a copy with file-backed secrets reread, as the next login will use them. */
     public SourceConfig current() {
         Map<String, Secret> now = new HashMap<>(properties);
         now.replaceAll((property, value) -> Secret.of(value.current()));
@@ -89,7 +88,7 @@ public record SourceConfig(
                 now);
     }
 
-    /** Whether both name the same tables of the same database, as far as the two texts tell. */
+    /** Whether both sources refer to the same tables. Compares the settings only; host aliases are not detected. */
     boolean sharesTablesWith(SourceConfig other) {
         return host.equalsIgnoreCase(other.host)
                 && port == other.port
@@ -97,7 +96,7 @@ public record SourceConfig(
                 && tables.equals(other.tables);
     }
 
-    /** For the PostgreSQL JDBC driver; without user and password. */
+    /** Returns the JDBC URL, without credentials. */
     public String jdbcUrl() {
         return "jdbc:postgresql://%s:%s/%s?sslmode=%s"
                 .formatted(

@@ -4,15 +4,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What keeps several sources from running side by side. Pure. */
+/** Detects configured source databases that have the same name or the same tables. */
 final class SourceConflicts {
 
     private SourceConflicts() {}
 
     /**
-     * Each source that cannot stand beside an earlier one, with what is wrong and what to do.
+     * Returns an error message, by path, for each source that conflicts with an earlier one.
      *
-     * @param sources by where they stand, such as {@code sources[0]}, in that order; those that cannot be read are left out
+     * @param sources the valid sources by path, such as {@code sources[0]}, in file order
      */
     static Map<String, String> of(Map<String, SourceConfig> sources) {
         Map<String, String> problems = new LinkedHashMap<>();
@@ -30,12 +30,12 @@ final class SourceConflicts {
     private static Optional<String> between(String place, SourceConfig earlier, SourceConfig later) {
         if (later.sharesTablesWith(earlier)) {
             return Optional.of(
-                    "has the same tables as %s, those of %s:%d/%s: each of their rows would be published twice; delete one of the two"
+                    "has the same tables as %s (%s:%d/%s), so each row would be published twice; remove one source"
                             .formatted(place, later.host(), later.port(), later.database()));
         }
         if (later.name().equals(earlier.name())) {
             return Optional.of(
-                    "is called %s like %s, and slot, publication, ce_source and transactional.id are named after that; give one of the two a name of its own (name:)"
+                    ("has the same name (%s) as %s, so they would share slot, publication, ce_source and transactional.id; set" + " a different name: on one source")
                             .formatted(later.name(), place));
         }
         return Optional.empty();

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code source:}, or {@code sources:} with several of them. */
+/** Reads the database settings under the configuration key {@code source} or {@code sources}. */
 final class SourceReader {
 
     private static final String ONE = "source";
@@ -16,7 +16,7 @@ final class SourceReader {
 
     private SourceReader() {}
 
-    /** Reads both if both are there: whatever is wrong with them is said at once. */
+    /** If both keys are present, reads both so that all their problems are reported together. */
     static Value<List<SourceConfig>> read(Section top) {
         if (!top.has(SEVERAL)) {
             return one(top);
@@ -24,7 +24,7 @@ final class SourceReader {
         if (!top.has(ONE)) {
             return several(top);
         }
-        top.report(SEVERAL, "stands beside source: move that one into the list, and delete it there");
+        top.report(SEVERAL, "cannot be combined with source; move that source into this list");
         one(top);
         several(top);
         return Value.missing();
@@ -94,7 +94,10 @@ final class SourceReader {
         return properties;
     }
 
-    /** As in libpq, {@code require} with an authority verifies it. The driver alone would ignore the authority. */
+    /**
+     * As in libpq, {@code require} with a root certificate verifies the server. The driver would ignore the
+     * certificate.
+     */
     private static String sslMode(String mode, Map<String, Secret> properties) {
         Secret authority = properties.get("sslrootcert");
         if (authority == null || mode.equals("disable")) {
@@ -109,7 +112,7 @@ final class SourceReader {
             throw new IllegalArgumentException(
                     "sslrootcert: system cannot be combined with sslkey: name the authority's PEM file");
         }
-        // Anyone can get a certificate from a public authority, so only its name proves something.
+        // Public authorities issue certificates to any party, so the host name must be verified too.
         return system ? "verify-full" : mode.equals("require") ? "verify-ca" : mode;
     }
 }

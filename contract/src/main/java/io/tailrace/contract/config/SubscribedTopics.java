@@ -13,12 +13,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The routed topics in which the events of a subscription may be: those of every route that may take one of them, both of them where a
- * route has two. What only an event's name or version decides is left open, so it may find topics that hold none; never too few. Pure.
+ * Derives from the routing rules which destination topics a subscription must consume, legacy topics included.
+ *
+ * <p>Placeholders that depend on the individual event become wildcards. The result may therefore contain too many
+ * topics, but never too few; each record is matched again. Immutable.
  */
 public final class SubscribedTopics {
 
-    /** What stands in the place of something that is not known. */
+    /** Matches the value of a placeholder that is not known in advance. */
     private static final String ANYTHING = "[a-zA-Z0-9._-]+";
 
     private static final String REST = ".*";
@@ -31,9 +33,9 @@ public final class SubscribedTopics {
     private final Pattern any;
 
     /**
-     * Topics into which a route leads, and those into which it leads at the same time; regular expressions.
+     * The destinations of one route, as regular expressions.
      *
-     * @param twin empty when the route has one topic
+     * @param twin the second topic that receives the same events; empty if there is none
      */
     private record Way(String topic, Optional<String> twin) {}
 
@@ -45,17 +47,17 @@ public final class SubscribedTopics {
     }
 
     /**
-     * For one subscription.
+     * Computes the topics of one subscription.
      *
-     * @param events its patterns
-     * @param subscriptions all there are: their own topics are no destinations
+     * @param events the subscription's event patterns
+     * @param subscriptions all subscription names; their internal topics are excluded
      */
     public static SubscribedTopics of(
             List<String> events, RoutesConfig routes, Topics topics, List<String> subscriptions) {
         return new SubscribedTopics(events, routes, topics, subscriptions);
     }
 
-    /** Whether its events may be in a topic. */
+    /** Whether the topic may contain events of the subscription. */
     public boolean has(String topic) {
         return !ways.isEmpty() && any.matcher(topic).matches() && !topics.isReserved(topic, subscriptions);
     }
@@ -69,7 +71,7 @@ public final class SubscribedTopics {
                 .toList();
     }
 
-    /** Whether each of its events that goes to a topic goes to one of these others too, as while readers move. */
+    /** Whether every subscribed event in the topic is also written to one of {@code others}, as during a migration. */
     public boolean isCopied(String topic, Collection<String> others) {
         List<Way> there =
                 ways.stream().filter(way -> topic.matches(way.topic())).toList();
@@ -100,11 +102,11 @@ public final class SubscribedTopics {
     }
 
     private String byDefault(String names) {
-        // The template of the default route, in which the place of the context is the only thing open.
+        // The context is the only placeholder of the default route.
         return filled(topics.defaultDestination("{context}"), names);
     }
 
-    /** Of two patterns the one that takes fewer names, if there are names that both take. */
+    /** Returns the narrower of two patterns, or empty if no name matches both. */
     private static Optional<String> common(String one, String other) {
         if (covers(one, other)) {
             return Optional.of(other);
@@ -112,7 +114,7 @@ public final class SubscribedTopics {
         return covers(other, one) ? Optional.of(one) : Optional.empty();
     }
 
-    /** Whether one list of patterns takes all events that another takes, and more. */
+    /** Whether {@code wide} matches a strict superset of the events that {@code narrow} matches. */
     public static boolean isWider(List<String> wide, List<String> narrow) {
         return coversAll(wide, narrow) && !coversAll(narrow, wide);
     }
@@ -121,7 +123,7 @@ public final class SubscribedTopics {
         return narrow.stream().allMatch(pattern -> wide.stream().anyMatch(each -> covers(each, pattern)));
     }
 
-    /** Whether the one takes all that the other takes. */
+    /** Whether {@code wide} matches every event that {@code narrow} matches. */
     private static boolean covers(String wide, String narrow) {
         if (wide.equals(RoutePattern.ALL) || wide.equals(narrow)) {
             return true;
@@ -132,7 +134,7 @@ public final class SubscribedTopics {
         if (wide.endsWith(REST)) {
             return narrow.startsWith(wide.substring(0, wide.length() - 1));
         }
-        // A name takes all of its versions.
+        // An unversioned name matches all its versions.
         return !narrow.endsWith(REST)
                 && RowName.event(narrow)
                         .name()

@@ -11,15 +11,15 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A subscription: events that handlers of the executor work on, with the care that commands get.
+ * Settings of a subscription, a named set of event handlers that run with the same guarantees as commands.
  *
- * @param name of its topics, its group and its inbox rows
- * @param events patterns of the events it takes, at least one
- * @param from where it begins when it has never run
- * @param workers handlers that run at the same time
- * @param retry policy of its events
- * @param onDeadLetter what a dead event does to its key, within the subscription
- * @param missing what becomes of those that nobody handles
+ * @param name used in the subscription's topics, consumer group and inbox rows
+ * @param events event name patterns, at least one
+ * @param from the start position of a new subscription
+ * @param workers number of concurrent handlers
+ * @param retry the retry policy
+ * @param onDeadLetter whether a dead event stops its key within this subscription
+ * @param missing treatment of events whose handler is missing or disabled
  */
 public record SubscriptionConfig(
         String name,
@@ -30,11 +30,11 @@ public record SubscriptionConfig(
         OnDeadLetter onDeadLetter,
         MissingConfig missing) {
 
-    /** Where a subscription begins that has never run. */
+    /** The start position of a subscription that has never run. */
     public enum From {
-        /** At the oldest event that the topics hold. */
+        /** The oldest event retained in the topics. */
         EARLIEST,
-        /** At the next one. */
+        /** The next event to be published. */
         LATEST
     }
 
@@ -47,12 +47,11 @@ public record SubscriptionConfig(
         Keys.SUBSCRIPTION_WORKERS.require(workers);
         if (!Topics.isSubscriptionName(name)) {
             throw new IllegalArgumentException(
-                    ("a subscription may not be called '%s': 1 to 60 of a-z, 0-9, '_' and '-', beginning with a letter, and none of"
-                                    + " raw, events, commands and audit")
+                    ("invalid subscription name '%s': use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, " + "events, commands and audit are reserved")
                             .formatted(name));
         }
         if (events.isEmpty()) {
-            throw new IllegalArgumentException("subscription '%s' names no events".formatted(name));
+            throw new IllegalArgumentException("subscription '%s' must list at least one event pattern".formatted(name));
         }
         Set<String> before = new HashSet<>();
         for (String pattern : events) {
@@ -60,32 +59,32 @@ public record SubscriptionConfig(
                 throw new IllegalArgumentException("events '%s': %s".formatted(pattern, problem));
             });
             if (!before.add(pattern)) {
-                throw new IllegalArgumentException("events '%s' is there twice; delete one of them".formatted(pattern));
+                throw new IllegalArgumentException("event pattern '%s' is listed twice; remove one".formatted(pattern));
             }
         }
     }
 
-    /** With everything but the events as it is when nothing is said. */
+    /** Creates a subscription with default settings. */
     public SubscriptionConfig(String name, List<String> events) {
         this(name, events, From.EARLIEST, 4, RetryPolicy.EVENTS);
     }
 
-    /** With keys that go on behind dead letters, and with events that nobody handles as they are when nothing is said. */
+    /** Creates a subscription with the default treatment of dead letters and missing handlers. */
     public SubscriptionConfig(String name, List<String> events, From from, int workers, RetryPolicy retry) {
         this(name, events, from, workers, retry, OnDeadLetter.CONTINUE, MissingConfig.DEFAULT);
     }
 
-    /** The same with keys that stop at dead letters, or do not. */
+    /** Returns a copy with the given dead letter behaviour. */
     public SubscriptionConfig with(OnDeadLetter changed) {
         return new SubscriptionConfig(name, events, from, workers, retry, changed, missing);
     }
 
-    /** The same with events that nobody handles treated like this. */
+    /** Returns a copy with the given treatment of missing handlers. */
     public SubscriptionConfig with(MissingConfig changed) {
         return new SubscriptionConfig(name, events, from, workers, retry, onDeadLetter, changed);
     }
 
-    /** Whether it takes an event. */
+    /** Whether one of the subscription's patterns matches the event. */
     public boolean takes(RowName event, int version) {
         return RoutePattern.taking(event, version).stream().anyMatch(events::contains);
     }

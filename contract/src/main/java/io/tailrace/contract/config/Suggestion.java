@@ -8,24 +8,23 @@ import java.util.function.ToIntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** "Did you mean": the key that an unknown one was probably meant to be. */
+/** Finds the known name closest to a misspelled one, for "did you mean" hints. */
 public final class Suggestion {
 
-    /** A place in a list. */
     private static final Pattern ELEMENT = Pattern.compile("\\[\\d+]");
 
     private Suggestion() {}
 
     /**
-     * The nearest of the known paths, if one is near enough; a section counts as a path of its own.
+     * Returns the closest known key or section path, or empty if none is close enough.
      *
-     * @param known with {@code []} for the elements of a list, whose place in the suggestion is that of the unknown one
+     * @param known paths with {@code []} for list elements; the suggestion gets the index of the unknown path
      */
     public static Optional<String> of(String unknown, List<String> known) {
         Matcher element = ELEMENT.matcher(unknown);
         String index = element.find() ? element.group() : "[]";
         String wanted = kebab(element.replaceAll("[]"));
-        // A slip of the pen; the right word in the wrong section; something that looks like it.
+        // Try in order: a typo, the right key in the wrong section, a loosely similar key.
         return nearest(wanted, known, path -> 2)
                 .or(() -> known.stream()
                         .filter(path -> last(path).equals(last(wanted)))
@@ -40,7 +39,7 @@ public final class Suggestion {
                 .min(Comparator.comparingInt(path -> distance(wanted, path)));
     }
 
-    /** {@code pollInterval} and {@code poll_interval} are meant as {@code poll-interval}. */
+    /** Converts {@code pollInterval} and {@code poll_interval} to {@code poll-interval}. */
     private static String kebab(String path) {
         return path.replaceAll("([a-z0-9])([A-Z])", "$1-$2").replace('_', '-').toLowerCase(Locale.ROOT);
     }
@@ -49,7 +48,7 @@ public final class Suggestion {
         return path.substring(path.lastIndexOf('.') + 1);
     }
 
-    /** Levenshtein, with the swap of two neighbours as one step. */
+    /** Returns the Levenshtein distance, counting a swap of adjacent characters as one edit. */
     static int distance(String a, String b) {
         int[][] steps = new int[a.length() + 1][b.length() + 1];
         for (int i = 0; i <= a.length(); i++) {

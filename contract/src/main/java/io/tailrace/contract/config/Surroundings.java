@@ -3,16 +3,16 @@ package io.tailrace.contract.config;
 import java.io.IOException;
 import java.util.Optional;
 
-/** What placeholders in a configuration may refer to. */
+/** Provides the environment variables and files that configuration placeholders refer to. */
 public interface Surroundings {
 
-    /** The value of {@code ${NAME}}. */
+    /** Returns the value for {@code ${NAME}}, or empty if the variable is not set. */
     Optional<String> variable(String name);
 
     /**
-     * The content of {@code ${file:/path}}.
+     * Returns the content for {@code ${file:/path}}.
      *
-     * @throws IOException when it cannot be read
+     * @throws IOException if the file cannot be read
      */
     String file(String path) throws IOException;
 }

@@ -9,13 +9,13 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The whole configuration of one process.
+ * The complete configuration of one Tailrace process.
  *
- * <p>It has one source or several. What works on a database (an engine, an executor, most verbs) works on one: it takes the
- * configuration {@link #of(SourceConfig)} that source.
+ * <p>A configuration may have several sources. Code that works on one database, such as an engine or executor, receives
+ * the single-source copy from {@link #of(SourceConfig)}.
  *
- * @param sources in the order of the file, at least one; no two derive the same names
- * @param subscriptions in the order of their names; no two have the same
+ * @param sources at least one, in file order, with distinct names and tables
+ * @param subscriptions sorted by name, with distinct names
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -45,7 +45,7 @@ public record TailraceConfig(
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(http, "http");
         if (sources.isEmpty()) {
-            throw new IllegalArgumentException("a configuration has a source");
+            throw new IllegalArgumentException("a configuration needs at least one source");
         }
         Map<String, SourceConfig> places = new LinkedHashMap<>();
         for (SourceConfig source : sources) {
@@ -56,7 +56,7 @@ public record TailraceConfig(
         });
     }
 
-    /** Without secrets or subscriptions, and with rows that stay for as long as they do by default. */
+    /** Creates a configuration with default retention, and without secrets or subscriptions. */
     public TailraceConfig(
             Namespace namespace,
             List<SourceConfig> sources,
@@ -82,7 +82,7 @@ public record TailraceConfig(
                 http);
     }
 
-    /** With one source, and events that are rows, without secrets. */
+    /** Creates a single-source configuration in table mode, without secrets or subscriptions. */
     public TailraceConfig(
             Namespace namespace,
             SourceConfig source,
@@ -95,32 +95,32 @@ public record TailraceConfig(
         this(namespace, List.of(source), kafka, topics, OutboxConfig.DEFAULT, engine, router, executor, http);
     }
 
-    /** The same with events that are something else. */
+    /** Returns a copy with the given outbox settings. */
     public TailraceConfig with(OutboxConfig events) {
         return replacing(events);
     }
 
-    /** The same with these secrets. */
+    /** Returns a copy with the given redaction settings. */
     public TailraceConfig with(RedactConfig secrets) {
         return replacing(secrets);
     }
 
-    /** The same with rows that stay for another time. */
+    /** Returns a copy with the given retention settings. */
     public TailraceConfig with(RetentionConfig times) {
         return replacing(times);
     }
 
-    /** The same with another router. */
+    /** Returns a copy with the given router settings. */
     public TailraceConfig with(RouterConfig changed) {
         return replacing(changed);
     }
 
-    /** The same with another Kafka cluster. */
+    /** Returns a copy with the given Kafka settings. */
     public TailraceConfig with(KafkaConfig changed) {
         return replacing(changed);
     }
 
-    /** The same with another configuration of the executor. */
+    /** Returns a copy with the given executor settings. */
     public TailraceConfig with(ExecutorConfig changed) {
         return replacing(changed);
     }
@@ -142,23 +142,22 @@ public record TailraceConfig(
                 http);
     }
 
-    /** The same with these subscriptions. */
+    /** Returns a copy with the given subscriptions. */
     public TailraceConfig subscribing(List<SubscriptionConfig> to) {
         return new TailraceConfig(
                 namespace, sources, kafka, topics, outbox, engine, router, executor, to, redact, retention, http);
     }
 
-    /** The names of the subscriptions: each has topics of its own. */
     public List<String> subscriptionNames() {
         return subscriptions.stream().map(SubscriptionConfig::name).toList();
     }
 
-    /** The same with this source alone. */
+    /** Returns a copy with only the given source. */
     public TailraceConfig of(SourceConfig source) {
         return of(List.of(source));
     }
 
-    /** The same with these sources. */
+    /** Returns a copy with the given sources. */
     public TailraceConfig of(List<SourceConfig> some) {
         return new TailraceConfig(
                 namespace,
@@ -175,15 +174,15 @@ public record TailraceConfig(
                 http);
     }
 
-    /** One configuration for each source, with that one alone, in the order of {@link #sources}. */
+    /** Returns one single-source configuration per source, in the order of {@link #sources}. */
     public List<TailraceConfig> eachSource() {
         return sources.stream().map(this::of).toList();
     }
 
     /**
-     * The one source.
+     * Returns the only source.
      *
-     * @throws IllegalStateException when there are several: the caller forgot to choose
+     * @throws IllegalStateException if there are several; select one with {@link #of(SourceConfig)}
      */
     public SourceConfig source() {
         if (sources.size() != 1) {
@@ -193,22 +192,21 @@ public record TailraceConfig(
         return sources.get(0);
     }
 
-    /** The names of this namespace's topics. */
     public Topics topicNames() {
         return new Topics(namespace);
     }
 
-    /** Slot of the one source. */
+    /** Returns the replication slot name of the only source. */
     public String slot() {
         return namespace.slot(source().name());
     }
 
-    /** Publication of the one source. */
+    /** Returns the publication name of the only source. */
     public String publication() {
         return namespace.publication(source().name());
     }
 
-    /** {@code ce_source} of the rows of the one source. */
+    /** Returns the {@code ce_source} header value of the only source. */
     public String ceSource() {
         return namespace.source(source().name());
     }

@@ -3,14 +3,16 @@ package io.tailrace.contract.config;
 import java.time.Duration;
 
 /**
- * What Tailrace's topics look like. Checked at every start; a topic that differs is named with the command that mends it.
+ * Settings of the Kafka topics that Tailrace creates. Existing topics are checked at every start, and a mismatch is
+ * reported with the command that fixes it.
  *
- * @param partitions of raw, retry, redelivery and due topics; chosen once, a change is refused
- * @param replication of every topic Tailrace creates
- * @param minInsyncReplicas of every topic Tailrace creates, at most {@code replication}
- * @param autoCreate whether missing topics, destinations among them, are created
- * @param maxMessageBytes of raw topics and destinations; retry, redelivery and DLQ topics take {@value #OVERHEAD_BYTES} bytes more
- * @param rawRetention at least 14 days
+ * @param partitions partition count of raw, retry, redelivery and due topics; cannot be changed later
+ * @param replication replication factor of new topics
+ * @param minInsyncReplicas applies to new topics; at most {@code replication}
+ * @param autoCreate whether missing topics, including destinations, are created
+ * @param maxMessageBytes record size limit of raw topics and destinations; retry, redelivery and dead letter topics
+ *     allow {@value #OVERHEAD_BYTES} bytes more
+ * @param rawRetention retention of raw topics, at least 14 days
  */
 public record TopicsConfig(
         int partitions,
@@ -20,10 +22,10 @@ public record TopicsConfig(
         int maxMessageBytes,
         Duration rawRetention) {
 
-    /** Room for delivery headers on topics that carry a failed row. */
+    /** Allowance for delivery headers on topics that carry failed rows. */
     public static final int OVERHEAD_BYTES = 64 * 1024;
 
-    /** Room for Kafka's own format around the largest record, in what a client may send at once. */
+    /** Allowance for Kafka's framing around the largest record in a request. */
     private static final int FORMAT_BYTES = 1024;
 
     public TopicsConfig {
@@ -38,12 +40,12 @@ public record TopicsConfig(
         }
     }
 
-    /** Largest message, in bytes, of topics that carry a row with its delivery headers: due, retry, redelivery, DLQ, audit feed. */
+    /** Returns the record size limit of the due, retry, redelivery, dead letter and audit topics. */
     public int maxCarriedBytes() {
         return maxMessageBytes + OVERHEAD_BYTES;
     }
 
-    /** Largest request, in bytes, of a client that writes to such topics: the largest record that they take must not fail at its own client. */
+    /** Returns the producer request limit that admits a record of {@link #maxCarriedBytes()}. */
     public int maxRequestBytes() {
         return maxCarriedBytes() + FORMAT_BYTES;
     }

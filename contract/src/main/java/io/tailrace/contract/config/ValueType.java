@@ -12,11 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How a value is written in the configuration file: its form, its unit, and the two directions between text and value.
+ * Parses, formats and range-checks one type of configuration value, such as a duration or size.
  *
- * @param form for people, such as {@code duration}
- * @param reading of the text; throws {@link Unreadable} with what is wrong, never quoting the text
- * @param writing the inverse, for defaults and ranges
+ * @param form the type's name in messages and on the reference page
+ * @param reading throws {@link Unreadable} for invalid input, without quoting it
+ * @param writing formats defaults and range limits
  * @param range such as {@code 1 to 1000}; empty if all values are allowed
  */
 record ValueType<T extends Comparable<? super T>>(
@@ -57,14 +57,13 @@ record ValueType<T extends Comparable<? super T>>(
         return new ValueType<>(form, reading, writing, writing.apply(least) + " to " + writing.apply(most), within);
     }
 
-    /** One word of an enum, written in lower case with hyphens. */
+    /** Accepts the constants of an enum, written in lower case with hyphens. */
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> choices) {
         E[] all = choices.getEnumConstants();
         List<String> words = Arrays.stream(all).map(ValueType::word).toList();
         return new ValueType<>(String.join(" or ", words), text -> all[indexIn(words, text)], ValueType::word);
     }
 
-    /** One of a few words. */
     static ValueType<String> oneOf(List<String> words) {
         return new ValueType<>(String.join(", ", words), text -> words.get(indexIn(words, text)), text -> text);
     }
@@ -170,12 +169,11 @@ record ValueType<T extends Comparable<? super T>>(
         return bytes.toString();
     }
 
-    /** From the text of a value. */
     interface Reading<T> {
         T read(String text) throws Unreadable;
     }
 
-    /** What is wrong with a text, to be continued after "the value". */
+    /** Thrown for an invalid configuration value. The message is printed after the key, as in "must be a list". */
     static final class Unreadable extends Exception {
         private static final long serialVersionUID = 1L;
 

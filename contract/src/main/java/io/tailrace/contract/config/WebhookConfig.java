@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A command that is an HTTP POST.
+ * Settings of a webhook, which executes a command by sending its payload in an HTTP POST.
  *
- * @param url where to, http or https; a secret, since it may hold one
- * @param timeout from the request until the answer's status is there
- * @param connectTimeout until the connection is there
- * @param retryAfter wait when the receiver is down and does not say for how long
- * @param allowPrivate whether the receiver may have an address that is not public
+ * @param url an http or https URL; secret because it may contain a token
+ * @param timeout time limit from sending the request to receiving the response status
+ * @param connectTimeout time limit for connecting
+ * @param retryAfter the delay if the receiver is unavailable and sends no {@code Retry-After}
+ * @param allowPrivate whether the receiver may have a non-public address
  * @param headers sent with each request
  */
 public record WebhookConfig(
@@ -33,17 +33,16 @@ public record WebhookConfig(
         parsed(url);
     }
 
-    /** With everything but the address as it is when nothing is said. */
+    /** Creates a webhook with default settings. */
     public WebhookConfig(String url) {
         this(Secret.of(url), Duration.ofSeconds(10), Duration.ofSeconds(5), Duration.ofSeconds(10), false, Map.of());
     }
 
-    /** The address. */
     public URI uri() {
         return parsed(url);
     }
 
-    /** What is wrong with it must not quote it. */
+    /** Error messages must not quote the URL, which may contain a token. */
     private static URI parsed(Secret url) {
         URI uri;
         try {
@@ -54,12 +53,11 @@ public record WebhookConfig(
         boolean isHttp = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
         if (isHttp && uri.getHost() == null && uri.getRawAuthority() != null) {
             throw new IllegalArgumentException(
-                    "the host of url may have letters, digits, '-' and '.' only: a name with '_', as services have in a"
-                            + " compose file, needs an alias without it");
+                    "the host in url may contain only letters, digits, '-' and '.'; give a host with '_', such as a Compose " + "service, an alias");
         }
         if (!isHttp || uri.getHost() == null || uri.getUserInfo() != null || uri.getFragment() != null) {
             throw new IllegalArgumentException(
-                    "url must be http://host… or https://host…, without a user and a fragment; what authorises goes into headers");
+                    "url must be http://host… or https://host…, without a user or fragment; put credentials under headers");
         }
         return uri;
     }

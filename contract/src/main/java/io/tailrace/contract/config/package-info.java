@@ -1,9 +1,9 @@
 /**
- * The configuration as values that cannot be wrong: every record checks its own ranges, so that a part never starts on nonsense.
+ * The configuration records and their parser. Each record validates its values, so a part never starts with invalid
+ * settings.
  *
- * <p>{@code Keys} is the one list of keys, with form, range and default of each. {@code ConfigReader} goes over the tree of a file,
- * section by section, taking what the keys name and reporting all that is wrong at once; {@code ConfigReference} prints the same
- * list as the reference page.
+ * <p>{@link Keys} declares the type, range and default of every key. {@link ConfigReader} reads a parsed file and
+ * reports all problems together. {@link ConfigReference} generates the reference page from the same declarations.
  */
 @NullMarked
 package io.tailrace.contract.config;

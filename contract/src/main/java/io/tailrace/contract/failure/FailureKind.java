@@ -1,14 +1,14 @@
 package io.tailrace.contract.failure;
 
-/** Who can end a failure. Decides whether a part waits, reports to an operator, or gives the row up. */
+/** Classifies a failure to decide whether a part waits, alerts an operator or fails the row. */
 public enum FailureKind {
-    /** An outage. It ends without a change to the configuration or to the row: wait, log it once, use no attempt. */
+    /** A transient outage. The part waits and logs once; no attempt is used. */
     PASSING,
-    /** Another transaction was in the way. The same work succeeds when it is repeated at once; it uses no attempt. */
+    /** A conflict with another transaction. The work can be repeated immediately; no attempt is used. */
     CONFLICT,
-    /** The statement or the transaction took longer than it may. */
+    /** The statement or transaction exceeded its time limit. */
     TIMEOUT,
-    /** Waiting does not end it. Report it in the words of the server that refused, with what mends it; readiness turns. */
+    /** An operator must intervene. The part reports the server's message with the fix, and becomes unready. */
     OPERATOR,
     /** The row, or the code that handles it, is at fault. No other row is affected. */
     ROW

@@ -4,7 +4,10 @@ import io.tailrace.contract.name.TableNames;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Who runs a PostgreSQL server, guessed from its roles. Only chooses the advice: what is allowed is asked of the server. */
+/**
+ * The hosting provider of a PostgreSQL server, detected from its roles. Used only to select advice in error messages;
+ * privileges are always checked on the server.
+ */
 public enum Hosting {
     AMAZON(
             "rds_replication",
@@ -42,7 +45,7 @@ public enum Hosting {
         this.enableDecoding = enableDecoding;
     }
 
-    /** A query that returns the name of one constant. */
+    /** Returns SQL that selects the name of the matching constant. */
     public static String query() {
         return Stream.of(values())
                 .filter(hosting -> hosting != OTHER)
@@ -51,12 +54,12 @@ public enum Hosting {
                 .collect(Collectors.joining(" ", "SELECT CASE ", " ELSE 'OTHER' END"));
     }
 
-    /** How a role gets the right to replicate. */
+    /** Returns advice on granting the replication privilege to a role. */
     public String allowReplication(String role) {
         return allowReplication.formatted(TableNames.quoted(role));
     }
 
-    /** How {@code wal_level} becomes {@code logical}. */
+    /** Returns advice on setting {@code wal_level} to {@code logical}. */
     public String enableDecoding() {
         return enableDecoding;
     }

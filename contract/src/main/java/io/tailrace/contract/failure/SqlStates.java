@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an error of PostgreSQL means, by its SQLSTATE.
+ * Classifies PostgreSQL errors by SQLSTATE.
  *
  * <table>
  * <caption>SQLSTATE to kind</caption>
@@ -23,13 +23,14 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>all else</td><td>the statement and its values</td><td>{@link FailureKind#ROW}</td></tr>
  * </table>
  *
- * <p>53400 is a limit of the role's own, such as {@code temp_file_limit}: the same statement meets it each time, so it is the row's.
+ * <p>53400 reports a configured limit such as {@code temp_file_limit}. The same statement would exceed it again, so the
+ * failure is attributed to the row.
  */
 public final class SqlStates {
 
     private SqlStates() {}
 
-    /** The kind of an error; none of one without a SQLSTATE, which only the driver or a pool throws. */
+    /** Returns the failure kind, or empty for an error without a SQLSTATE, which comes from the driver or a pool. */
     public static Optional<FailureKind> kindOf(@Nullable String sqlState) {
         return sqlState == null || sqlState.isEmpty() ? Optional.empty() : Optional.of(known(sqlState));
     }

@@ -1,4 +1,4 @@
-/** What a failure means: who can end it, and whether a row is to blame. Every part decides by these tables. */
+/** The failure classification that all parts share: transient, needing an operator, or caused by a row. */
 @NullMarked
 package io.tailrace.contract.failure;
 

@@ -8,9 +8,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads {@code ce_time} as the engine writes it, {@code 2026-01-31T23:59:59.123456Z} with any number of digits behind the point or none:
- * each row has one, and the formatter of the platform takes a good part of the time that the row does. Whatever else is an instant is
- * read as the platform reads it.
+ * Parses a row's commit time from the {@code ce_time} header.
+ *
+ * <p>The engine's format, {@code 2026-01-31T23:59:59.123456Z} with an optional fraction, has a fast path, because
+ * {@link Instant#parse} would take a large share of the time per row. Other formats fall back to that method.
  */
 public final class CommitTime {
 
@@ -20,13 +21,13 @@ public final class CommitTime {
 
     private CommitTime() {}
 
-    /** When a row was committed, in milliseconds since 1970; empty if its headers do not say so, or say an instant that no clock can show. */
+    /** Returns the commit time in epoch milliseconds; empty if the header is absent, invalid or out of range. */
     public static OptionalLong of(Headers headers) {
         Optional<String> text = headers.text(HeaderName.CE_TIME);
         return text.isPresent() ? millis(text.get()) : OptionalLong.empty();
     }
 
-    /** Milliseconds since the epoch; empty if it is no instant. */
+    /** Returns epoch milliseconds, or empty if the text is not a valid instant. */
     static OptionalLong millis(String text) {
         try {
             return OptionalLong.of(
@@ -47,7 +48,7 @@ public final class CommitTime {
                 return false;
             }
         }
-        // Leap seconds and 24:00 are left to the platform.
+        // Leap seconds and 24:00 are left to Instant.parse.
         return number(text, 11, 13) < 24 && number(text, 14, 16) < 60 && number(text, 17, 19) < 60;
     }
 
@@ -60,7 +61,7 @@ public final class CommitTime {
         return seconds * 1_000 + fraction(text);
     }
 
-    /** The first three digits behind the point, however many there are. */
+    /** Returns the first three fractional digits, padded with zeros. */
     private static int fraction(String text) {
         int millis = 0;
         for (int i = POINT + 1; i <= POINT + 3; i++) {

@@ -7,8 +7,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Every header that Tailrace reads or writes. Business headers follow the CloudEvents 1.0 Kafka binding in binary mode; delivery
- * headers carry the prefix {@value #DELIVERY_PREFIX} and stay inside Tailrace, but for those that {@link #keptAtDestination()}.
+ * The Kafka record headers that Tailrace reads or writes. Business headers follow the CloudEvents 1.0 Kafka binding in
+ * binary mode. Delivery headers have the prefix {@value #DELIVERY_PREFIX} and are internal, unless {@link
+ * #keptAtDestination()}.
  */
 public enum HeaderName {
     CE_SPECVERSION("ce_specversion"),
@@ -27,29 +28,29 @@ public enum HeaderName {
     CE_USERROLES("ce_userroles"),
     CE_CORRELATIONID("ce_correlationid"),
     CE_CAUSATIONID("ce_causationid"),
-    /** The stated version; absent when the row states none. */
+    /** The row's explicit version; absent if it has none. */
     CE_EVENTVERSION("ce_eventversion"),
     CONTENT_TYPE("content-type"),
     TRACEPARENT("traceparent"),
 
-    /** Raw: the epoch alone, as the engine writes it. Elsewhere {@code <epoch>:<offset>}. */
+    /** The row's place as {@code <epoch>:<offset>}; on raw topics only the epoch. */
     SEQ("tailrace-seq"),
     /** {@code <epoch>:<offset>} within a subscription. */
     PLACE("tailrace-place"),
-    /** The fence: rises at every stamp of the row. */
+    /** The row's revision, a fencing counter that each stamp increments. */
     TURN("tailrace-turn"),
     /** Transaction id of the row, 32 bits as in the WAL. */
     XID("tailrace-xid"),
     KIND("tailrace-kind"),
-    /** Of a control record: the act, such as {@code cancel}. */
+    /** The action of a control record, such as {@code cancel}. */
     CONTROL("tailrace-control"),
-    /** Of a control record about an event: the subscription whose row of it is meant. */
+    /** The subscription to which a control record applies. */
     SUBSCRIPTION("tailrace-subscription"),
     /** Attempts used so far. */
     ATTEMPT("tailrace-attempt"),
-    /** Milliseconds since the epoch: not before this instant. */
+    /** The earliest time to run, in epoch milliseconds. Lets the executor detect an early dispatch. */
     NOT_BEFORE("tailrace-not-before"),
-    /** Milliseconds to wait from the moment the record is read: what two machines with different clocks agree on. */
+    /** The delay in milliseconds, counted from when the record is read. Unaffected by clock skew. */
     WAIT("tailrace-wait"),
     /** Milliseconds since the epoch. */
     FIRST_FAILED_AT("tailrace-first-failed-at"),
@@ -62,26 +63,26 @@ public enum HeaderName {
     ERROR_STACK("tailrace-error-stack"),
     /** Which step failed: capture, decode, decide, publish, handler. */
     STAGE("tailrace-stage"),
-    /** Where the row was to go, and on the audit feed where it went. */
+    /** The intended destination topic; on the audit feed, the actual one. */
     DESTINATION("tailrace-destination"),
     ORIGIN_TOPIC("tailrace-origin-topic"),
     ORIGIN_PARTITION("tailrace-origin-partition"),
     ORIGIN_OFFSET("tailrace-origin-offset"),
-    /** {@code inline}, {@code null} or {@code omitted}: what the value of this record is to the payload of the row. */
+    /** How the record value represents the payload: {@code inline}, {@code null} or {@code omitted}. */
     PAYLOAD("tailrace-payload"),
     REPLAY_ID("tailrace-replay-id"),
     REPLAY_COUNT("tailrace-replay-count"),
     REPLAY_BY("tailrace-replay-by"),
-    /** A replayed row was delivered behind newer rows of its key. */
+    /** Marks a replayed row that was delivered after newer rows of its key. */
     LATE("tailrace-late"),
-    /** Of a row that stands behind another: the id of the row it met. */
+    /** The id of the row that blocks this row. */
     BEHIND("tailrace-behind"),
-    /** {@code true} on the answer of a row whose key stops at its dead letter. */
+    /** {@code true} on a reply if the row's dead letter stops its key. */
     HALTS("tailrace-halts"),
     /** On a command that executors forward to each other: digests of the handler sets that lack its handler, separated by commas. */
     FORWARDED_BY("tailrace-forwarded-by"),
 
-    /** The trail of a dead letter again, under the names that Kafka Streams gives to its own; only if that is switched on. */
+    /** This and the following headers optionally repeat a dead letter's error under the names Kafka Streams uses. */
     STREAMS_EXCEPTION("__streams.errors.exception"),
     STREAMS_MESSAGE("__streams.errors.message"),
     STREAMS_STACKTRACE("__streams.errors.stacktrace"),
@@ -89,13 +90,12 @@ public enum HeaderName {
     STREAMS_PARTITION("__streams.errors.partition"),
     STREAMS_OFFSET("__streams.errors.offset");
 
-    /** Of delivery headers. */
     public static final String DELIVERY_PREFIX = "tailrace-";
 
-    /** Of the trail under the names of Kafka Streams: delivery headers too. */
+    /** The prefix of the Kafka Streams error headers, which also count as delivery headers. */
     public static final String STREAMS_PREFIX = "__streams.errors.";
 
-    /** All delivery headers of a record together, names and values, in bytes. */
+    /** The size limit for the names and values of all delivery headers of a record. */
     public static final int MAX_DELIVERY_BYTES = 16 * 1024;
 
     private static final Map<String, HeaderName> BY_KEY =
@@ -112,22 +112,22 @@ public enum HeaderName {
         return key;
     }
 
-    /** Whether this header belongs to Tailrace's own travel and not to the business of the row. */
+    /** Whether this header holds Tailrace's delivery state rather than business data. */
     public boolean isDelivery() {
         return isDeliveryKey(key);
     }
 
-    /** Whether a consumer of a destination sees it. */
+    /** Whether consumers of a destination topic receive this header. */
     public boolean keptAtDestination() {
         return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE;
     }
 
-    /** The header of that key, if Tailrace knows it. */
+    /** Returns the header with the given key, or empty if the key is unknown. */
     public static Optional<HeaderName> of(String key) {
         return Optional.ofNullable(BY_KEY.get(key));
     }
 
-    /** Whether Tailrace writes this key, so that a row may not use it among its own headers; case does not matter. */
+    /** Whether the key is reserved for Tailrace and forbidden as a custom header. Ignores case. */
     public static boolean isReserved(String key) {
         String lower = key.toLowerCase(Locale.ROOT);
         return BY_KEY.containsKey(lower) || isDeliveryKey(lower);

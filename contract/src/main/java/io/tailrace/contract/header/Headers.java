@@ -16,52 +16,49 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of one record, immutable. Known headers are UTF-8 text and appear once: {@link #with} replaces. Decoding is total: a
- * header that is missing or says nonsense reads as empty, and never throws.
+ * The immutable headers of one Kafka record, with typed accessors. Known headers are UTF-8 text and appear once.
+ * Accessors never throw: a missing or malformed header reads as empty.
  */
 public final class Headers {
 
-    /** One header; the value of a foreign header may be anything, even absent. */
+    /** One header. The value of a custom header may be binary or null. */
     public record Entry(String key, @Nullable Bytes value) {}
 
-    /** What a raw record with an origin has, and some of its own: a list that grows is copied each time. */
+    /** Avoids resizing for a raw record with an origin and a few custom headers. */
     private static final int USUAL = 24;
 
     private static final Headers EMPTY = new Headers(List.of());
 
     private final List<Entry> entries;
 
-    /** @param entries which nobody changes from now on */
+    /** @param entries not copied; must not be modified afterwards */
     private Headers(List<Entry> entries) {
         this.entries = entries;
     }
 
-    /** None. */
     public static Headers empty() {
         return EMPTY;
     }
 
-    /** As they stand on a record, in order. */
     public static Headers of(List<Entry> entries) {
         return new Headers(List.copyOf(entries));
     }
 
-    /** To write many at once without a copy for each. */
+    /** Returns a builder, which avoids a copy for each added header. */
     public static Builder builder() {
         return new Builder(new ArrayList<>(USUAL), false);
     }
 
-    /** These, to be changed in one go. */
     public Builder toBuilder() {
         return new Builder(entries, true);
     }
 
-    /** In the order of the record. */
+    /** Returns the headers in record order. */
     public List<Entry> entries() {
         return Collections.unmodifiableList(entries);
     }
 
-    /** The last value under a key, as text. */
+    /** Returns the last value of the key as text. */
     public Optional<String> text(String key) {
         for (int i = entries.size() - 1; i >= 0; i--) {
             Entry entry = entries.get(i);
@@ -72,12 +69,11 @@ public final class Headers {
         return Optional.empty();
     }
 
-    /** The value of a known header, as text. */
     public Optional<String> text(HeaderName name) {
         return text(name.key());
     }
 
-    /** The value of a known header, as a whole number that fits 64 bits. */
+    /** Returns the value as a long; empty if it is absent or invalid. */
     public OptionalLong number(HeaderName name) {
         Optional<String> text = text(name);
         if (text.isEmpty()) {
@@ -90,7 +86,7 @@ public final class Headers {
         }
     }
 
-    /** The value of a known header, as a whole number that fits 32 bits. */
+    /** Returns the value as an int; empty if it is absent, invalid or out of range. */
     public OptionalInt smallNumber(HeaderName name) {
         OptionalLong number = number(name);
         return number.isPresent() && number.getAsLong() == (int) number.getAsLong()
@@ -98,22 +94,19 @@ public final class Headers {
                 : OptionalInt.empty();
     }
 
-    /** The kind of the record. */
     public Optional<Kind> kind() {
         return text(HeaderName.KIND).flatMap(Kind::of);
     }
 
-    /** The reason the row failed or was parked for. */
     public Optional<Reason> reason() {
         return text(HeaderName.REASON).flatMap(Reason::of);
     }
 
-    /** A header that holds {@code <epoch>:<offset>}. */
+    /** Parses a header of the form {@code <epoch>:<offset>}. */
     public Optional<Place> place(HeaderName name) {
         return text(name).flatMap(Place::parse);
     }
 
-    /** On whose behalf the row was written. */
     public Origin origin() {
         return new Origin(
                 text(HeaderName.CE_TENANTID).orElse(null),
@@ -124,17 +117,16 @@ public final class Headers {
                 text(HeaderName.TRACEPARENT).orElse(null));
     }
 
-    /** The same with this header in the place of any before it. */
+    /** Returns a copy with the header set, replacing any previous values. */
     public Headers with(HeaderName name, String value) {
         return toBuilder().put(name, value).build();
     }
 
-    /** The same without this header. */
     public Headers without(HeaderName name) {
         return keep(entry -> !entry.key().equals(name.key()));
     }
 
-    /** What a consumer of a destination sees: business headers, the row's own, and of the delivery headers those that are kept. */
+    /** Returns a copy without the internal headers that consumers of a destination must not receive. */
     public Headers forDestination() {
         return keep(entry -> !HeaderName.isDeliveryKey(entry.key())
                 || HeaderName.of(entry.key())
@@ -142,28 +134,28 @@ public final class Headers {
                         .isPresent());
     }
 
-    /** Business headers and the row's own: what is left when a row sets out anew. */
+    /** Returns a copy with only business and custom headers, for a new delivery of the row. */
     public Headers withoutDelivery() {
         return keep(entry -> !HeaderName.isDeliveryKey(entry.key()));
     }
 
-    /** The same without delivery headers other than these. */
+    /** Returns a copy without delivery headers other than the given ones. */
     public Headers keepingOfDelivery(Set<HeaderName> kept) {
         return keep(entry -> !HeaderName.isDeliveryKey(entry.key())
                 || HeaderName.of(entry.key()).filter(kept::contains).isPresent());
     }
 
-    /** Without the row's own headers, and without any that Tailrace does not know. */
+    /** Returns a copy with only the headers listed in {@link HeaderName}. */
     public Headers known() {
         return keep(entry -> HeaderName.of(entry.key()).isPresent());
     }
 
-    /** Names and values of all headers, in bytes, as the size limits count them. */
+    /** Returns the total size of all names and values, as the size limits count it. */
     public int sizeInBytes() {
         return size(entry -> true);
     }
 
-    /** Names and values of the delivery headers, in bytes; at most {@link HeaderName#MAX_DELIVERY_BYTES}. */
+    /** Returns the size of the delivery headers, which {@link HeaderName#MAX_DELIVERY_BYTES} limits. */
     public int deliveryBytes() {
         return size(entry -> HeaderName.isDeliveryKey(entry.key()));
     }
@@ -199,17 +191,17 @@ public final class Headers {
         return entries.hashCode();
     }
 
-    /** Keys only: values may hold what must not be logged. */
+    /** Lists only the keys, because values may be secret. */
     @Override
     public String toString() {
         return entries.stream().map(Entry::key).toList().toString();
     }
 
-    /** Collects headers; not for use by two threads. */
+    /** Builds {@link Headers}. Not thread-safe. */
     public static final class Builder {
 
         private List<Entry> entries;
-        /** Whether headers that were built, and never change, hold the same list: the next change makes a copy. */
+        /** Whether a {@link Headers} instance shares the list, which must then be copied before the next change. */
         private boolean isShared;
 
         private Builder(List<Entry> entries, boolean isShared) {
@@ -217,30 +209,29 @@ public final class Headers {
             this.isShared = isShared;
         }
 
-        /** Replaces the header. */
+        /** Sets the header, replacing any previous values. */
         public Builder put(HeaderName name, String value) {
             remove(name);
             own().add(new Entry(name.key(), Bytes.utf8(value)));
             return this;
         }
 
-        /** Replaces the header by a decimal number. */
+        /** Sets the header to a decimal number. */
         public Builder put(HeaderName name, long value) {
             return put(name, Long.toString(value));
         }
 
-        /** Replaces the header, or leaves it alone when there is nothing to say. */
+        /** Sets the header; does nothing if the value is null. */
         public Builder putIfPresent(HeaderName name, @Nullable String value) {
             return value == null ? this : put(name, value);
         }
 
-        /** Adds a header of the row's own, as it is. */
+        /** Appends a custom header, keeping previous values. */
         public Builder add(String key, @Nullable Bytes value) {
             own().add(new Entry(key, value));
             return this;
         }
 
-        /** Takes the header away. */
         public Builder remove(HeaderName name) {
             for (int i = entries.size() - 1; i >= 0; i--) {
                 if (entries.get(i).key().equals(name.key())) {
@@ -250,7 +241,6 @@ public final class Headers {
             return this;
         }
 
-        /** The headers as collected. */
         public Headers build() {
             isShared = true;
             return new Headers(entries);

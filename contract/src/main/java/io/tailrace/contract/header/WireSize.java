@@ -3,26 +3,22 @@ package io.tailrace.contract.header;
 import io.tailrace.contract.record.Bytes;
 import org.jspecify.annotations.Nullable;
 
-/** How large a record is on the wire: Kafka message format v2, a batch of one record that is not compressed. */
+/** Estimates the serialized size of a Kafka record, as an uncompressed single-record batch in message format v2. */
 public final class WireSize {
 
-    /** Of a batch. */
     private static final int BATCH_OVERHEAD = 61;
 
-    /** Longest length, attributes, timestamp and offset deltas of a record. */
+    /** The maximum size of a record's length, attributes, timestamp delta and offset delta. */
     private static final int RECORD_OVERHEAD = 21;
 
     private WireSize() {}
 
-    /**
-     * The most bytes that a record takes, counted as Kafka's producer counts before it sends: a record that passes here is not
-     * refused there.
-     */
+    /** Returns the upper bound in bytes that Kafka's producer also computes, so both accept the same records. */
     public static int of(@Nullable Bytes key, @Nullable Bytes value, Headers headers) {
         return of(key, value == null ? -1 : value.length(), headers);
     }
 
-    /** @param valueBytes length of the value; less than 0 when it is null */
+    /** @param valueBytes the length of the value; negative if the value is null */
     public static int of(@Nullable Bytes key, int valueBytes, Headers headers) {
         long size = BATCH_OVERHEAD + RECORD_OVERHEAD + field(key == null ? -1 : key.length()) + field(valueBytes);
         size += varint(headers.entries().size());
@@ -33,7 +29,7 @@ public final class WireSize {
         return (int) Math.min(size, Integer.MAX_VALUE);
     }
 
-    /** Keys are ASCII as a rule, and every record has a dozen of them: no copy is made to be counted. */
+    /** Avoids encoding ASCII text, because every record has about a dozen ASCII header keys. */
     private static int utf8Length(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (text.charAt(i) >= 0x80) {
@@ -47,7 +43,7 @@ public final class WireSize {
         return length < 0 ? 1 : (long) varint(length) + length;
     }
 
-    /** Bytes of a zig-zag varint. */
+    /** Returns the size of a zig-zag varint in bytes. */
     private static int varint(int value) {
         int zigzag = (value << 1) ^ (value >> 31);
         return 1 + (31 - Integer.numberOfLeadingZeros(zigzag | 1)) / 7;

@@ -1,7 +1,4 @@
-/**
- * Headers: the one list of header names, the one value that carries them and the one codec between text and types. Decoding
- * never throws; delivery headers are replaced, never appended.
- */
+/** The names and encoding of Kafka record headers. Decoding never throws; delivery headers are replaced, never appended. */
 @NullMarked
 package io.tailrace.contract.header;
 

@@ -7,15 +7,15 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * The namespace of one application on a cluster. Topics, slot, publication, groups, stores and transactional ids are derived from
- * it, so that two applications never share one by accident. Where a source is asked for its name is meant: its database, unless it is
- * configured with another one.
+ * The name prefix that separates one application's Kafka and PostgreSQL resources from another's. Topic, slot,
+ * publication, group, store and transactional id names are derived from it. A {@code source} parameter is the source's
+ * name, by default its database name.
  *
- * @param value 1 to 40 characters, {@code [a-z][a-z0-9_-]*}: no dot, because a dot ends the namespace in a topic name
+ * @param value 1 to 40 characters, {@code [a-z][a-z0-9_-]*}; no dot, because a dot ends the namespace in a topic name
  */
 public record Namespace(String value) {
 
-    /** Longest namespace, so that {@code <ns>.<subscription>.redelivery} stays under Kafka's 249 characters with room to spare. */
+    /** Keeps {@code <ns>.<subscription>.redelivery} well below Kafka's limit of 249 characters. */
     public static final int MAX_LENGTH = 40;
 
     private static final Pattern FORM = Pattern.compile("[a-z][a-z0-9_-]*");
@@ -32,12 +32,12 @@ public record Namespace(String value) {
         }
     }
 
-    /** The replication slot of a source, a legal slot name: {@code tailrace_<ns>_<source>}. */
+    /** Returns the slot name {@code tailrace_<ns>_<source>}, sanitized and given a checksum if it would be illegal. */
     public String slot(String source) {
         return identifier(source);
     }
 
-    /** The publication of a source; slots and publications live in different spaces and share one name. */
+    /** Returns the publication name, which equals the slot name. */
     public String publication(String source) {
         return identifier(source);
     }
@@ -53,24 +53,24 @@ public record Namespace(String value) {
     }
 
     /**
-     * Consumer group of the executors of a subscription ({@code commands} among them) for one source. Each source has its own, so that one
-     * whose database is down holds up nobody else's offsets.
+     * Returns the executors' consumer group for a subscription, or {@code commands}, and a source. Each source has its
+     * own group, so that a database outage does not block the offsets of other sources.
      */
     public String executorGroup(String subscription, String source) {
         return value + ".executor." + subscription + "." + source;
     }
 
-    /** Consumer group of those who take the secrets out of the rows of a source. */
+    /** Returns the consumer group that erases secrets from a source's finished rows. */
     public String scrubGroup(String source) {
         return value + ".scrub." + source;
     }
 
-    /** {@code transactional.id} of the engine of one slot: whoever holds it fences the one before. */
+    /** Returns the {@code transactional.id} of a slot's engine, with which a new engine fences the previous one. */
     public String engineTransactionalId(String slot) {
         return value + ".engine." + slot;
     }
 
-    /** {@code transactional.id} of whoever replays dead letters of {@code x}: a second operator fences the first. */
+    /** Returns the {@code transactional.id} for replaying a channel's dead letters; a second replay fences the first. */
     public String replayTransactionalId(String x) {
         return value + ".replay." + x;
     }

@@ -9,19 +9,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The declared name of an event or a command: {@code segment(.segment)*}, a segment being {@code [A-Za-z][A-Za-z0-9_-]*}, at most
- * 200 characters, optionally ending in {@code .vN}. A name is never a class name.
+ * A parsed event or command name, such as {@code sales.order-placed.v2}. A name consists of dot-separated segments of
+ * the form {@code [A-Za-z][A-Za-z0-9_-]*}, has at most 200 characters, and may end in {@code .vN}. It is never
+ * interpreted as a class name.
  *
- * @param text the whole name as it stands in the row
- * @param segments its segments without the version suffix, at least one
+ * @param text the full name as stored in the row
+ * @param segments the segments without the version suffix, at least one
  * @param suffixVersion N of a {@code .vN} suffix
  */
 public record RowName(String text, List<String> segments, OptionalInt suffixVersion) {
 
-    /** Longest name, in characters. */
+    /** The maximum length in characters. */
     public static final int MAX_LENGTH = 200;
 
-    /** First segments that would read like one of Tailrace's own topics. */
+    /** First segments that could be confused with Tailrace's internal topics. */
     public static final Set<String> RESERVED_FIRST_SEGMENTS =
             Set.of("dlq", "retry", "redelivery", "raw", "audit", "tailrace");
 
@@ -33,27 +34,26 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         segments = List.copyOf(segments);
     }
 
-    /** An event name: two segments at least, the version suffix not counted. */
+    /** Parses an event name, which needs at least two segments before any version suffix. */
     public static Verdict event(String text) {
         return judge(text, 2);
     }
 
-    /** A command name: one segment is allowed. */
+    /** Parses a command name, which may have a single segment. */
     public static Verdict command(String text) {
         return judge(text, 1);
     }
 
-    /** The first segment: the context that the default route is named after. */
+    /** Returns the first segment, which selects the topic of the default route. */
     public String context() {
         return segments.get(0);
     }
 
     /**
-     * The version of a row of this name: the stated one, else the suffix, else 1. Only a stated version that differs from the suffix
-     * is a mismatch.
+     * Resolves a row's version: the explicit version, else the name's suffix, else 1.
      *
-     * @param stated {@code event_version} of the row, empty when null
-     * @return the version, or empty when name and statement contradict each other or the stated one is below 1
+     * @param stated the row's {@code event_version}; empty if null
+     * @return the version; empty if the explicit version differs from the suffix or is below 1
      */
     public OptionalInt version(OptionalInt stated) {
         if (stated.isEmpty()) {
@@ -81,7 +81,7 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         OptionalInt suffix = all.size() > 1 ? versionOf(all.get(all.size() - 1)) : OptionalInt.empty();
         List<String> named = suffix.isPresent() ? all.subList(0, all.size() - 1) : all;
         if (named.size() < leastSegments) {
-            return new Invalid("an event name has two segments at least, such as 'sales.order-placed'");
+            return new Invalid("an event name needs at least two segments, such as 'sales.order-placed'");
         }
         if (RESERVED_FIRST_SEGMENTS.contains(named.get(0))) {
             return new Invalid("first segment '%s' is reserved".formatted(named.get(0)));
@@ -89,20 +89,20 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         return new Valid(new RowName(text, named, suffix));
     }
 
-    /** What no row could state as its version is a segment like any other. */
+    /** Returns empty unless the segment is {@code vN} with a positive int; it then counts as an ordinary segment. */
     private static OptionalInt versionOf(String segment) {
         Matcher version = VERSION.matcher(segment);
         long number = version.matches() ? Long.parseLong(version.group(1)) : 0;
         return number < 1 || number > Integer.MAX_VALUE ? OptionalInt.empty() : OptionalInt.of((int) number);
     }
 
-    /** What the validator says of a name. */
+    /** The result of parsing a name: the name or an error message. */
     public sealed interface Verdict {
 
-        /** Takes one of the two ways. */
+        /** Applies {@code valid} to the name, or {@code invalid} to the error message. */
         <T> T match(Function<RowName, T> valid, Function<String, T> invalid);
 
-        /** The name, if it is one. */
+        /** Returns the name, or empty if it is invalid. */
         default Optional<RowName> name() {
             return match(Optional::of, problem -> Optional.empty());
         }

@@ -3,21 +3,22 @@ package io.tailrace.contract.name;
 import java.util.Objects;
 
 /**
- * Where the tables stand. Any legal PostgreSQL identifier, of up to 63 bytes; {@link #quoted} makes it safe in SQL.
+ * The schema and table names of Tailrace's tables. Each may be any PostgreSQL identifier of up to 63 bytes, so SQL must
+ * use {@link #quoted}.
  *
- * @param schema of all tables and functions
- * @param outbox the events
- * @param internalCommand the commands
+ * @param schema the schema of all tables and functions
+ * @param outbox the event table
+ * @param internalCommand the command table
  */
 public record TableNames(String schema, String outbox, String internalCommand) {
 
     /** The names used unless configured otherwise. */
     public static final TableNames DEFAULT = new TableNames("tailrace", "outbox", "internal_command");
 
-    /** The inbox of a handler's database; stands in the same schema, its name is fixed. */
+    /** The fixed name of the inbox table, in the same schema. */
     public static final String DELIVERY = "delivery";
 
-    /** The one row that names the owner of the tables; stands in the same schema, its name is fixed. */
+    /** The fixed name of the single-row table that records the owner of the tables, in the same schema. */
     public static final String SOURCE = "source";
 
     public TableNames {
@@ -26,12 +27,12 @@ public record TableNames(String schema, String outbox, String internalCommand) {
         require(internalCommand, "command table");
     }
 
-    /** {@code "schema"."name"}, quoted. */
+    /** Returns the quoted form {@code "schema"."name"}. */
     public String qualified(String name) {
         return quoted(schema) + "." + quoted(name);
     }
 
-    /** A PostgreSQL identifier in double quotes, its own quotes doubled. */
+    /** Quotes a PostgreSQL identifier, doubling embedded quotes. */
     public static String quoted(String identifier) {
         return '"' + identifier.replace("\"", "\"\"") + '"';
     }

@@ -6,16 +6,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The topics of a namespace. {@code x} stands for {@code events}, {@code commands} or a subscription.
- *
- * @param namespace whose topics
+ * Derives the Kafka topic names of a namespace. A channel is {@code events}, {@code commands} or the name of a
+ * subscription.
  */
 public record Topics(Namespace namespace) {
 
-    /** The {@code x} of the router's own rows. */
+    /** The channel of the events that the router publishes. */
     public static final String EVENTS = "events";
 
-    /** The {@code x} of commands: the subscription that every executor has. */
+    /** The channel of commands, which every executor consumes. */
     public static final String COMMANDS = "commands";
 
     /** Kafka's limit on a topic name. */
@@ -31,32 +30,32 @@ public record Topics(Namespace namespace) {
         Objects.requireNonNull(namespace, "namespace");
     }
 
-    /** Rows of the outbox as they were committed; partitioned by ordering key. */
+    /** The topic of captured events, partitioned by ordering key. */
     public String rawEvents() {
         return own("raw.events");
     }
 
-    /** Command rows and control messages as they were committed; partitioned by ordering key. */
+    /** The topic of captured commands and control messages, partitioned by ordering key. */
     public String rawCommands() {
         return own("raw.commands");
     }
 
-    /** Commands that are due. */
+    /** The topic of commands that are due. */
     public String commands() {
         return own(COMMANDS);
     }
 
-    /** What failed and waits, what comes back from executors, and what operators replay. */
+    /** A channel's topic for failed rows, executor replies and replays. */
     public String retry(String x) {
         return own(x + ".retry");
     }
 
-    /** Where it is said that rows are done: whoever scrubs them reads all of these, and whoever shortens one waits for him. */
+    /** The topics that report finished rows. The scrubber reads them all, so truncation must wait for the scrubber. */
     public List<String> doneNotes() {
         return List.of(retry(EVENTS), retry(COMMANDS));
     }
 
-    /** Rows of a subscription that are due again, in place order. Events have none: the router attempts them in place. */
+    /** A channel's topic for rows that are due again, in place order. Events have none; the router retries them itself. */
     public String redelivery(String x) {
         if (x.equals(EVENTS)) {
             throw new IllegalArgumentException(
@@ -65,32 +64,32 @@ public record Topics(Namespace namespace) {
         return own(x + ".redelivery");
     }
 
-    /** Dead letters, compacted, keyed and partitioned by row id. */
+    /** A channel's dead letter topic: compacted, and keyed by row id. */
     public String deadLetters(String x) {
         return own(x + ".dlq");
     }
 
-    /** A copy of every delivered event, secrets removed. */
+    /** The topic with a redacted copy of every delivered event. */
     public String auditFeed() {
         return own("audit-feed");
     }
 
-    /** What operators changed, and which groups have begun. */
+    /** The topic that records operator actions and which consumer groups have started. */
     public String operations() {
         return own("operations");
     }
 
-    /** The engine's positions, compacted, keyed by slot. */
+    /** The topic of the engine's WAL positions: compacted, and keyed by slot. */
     public String positions() {
         return own("positions");
     }
 
-    /** Where an event goes that no route names: {@code <ns>.events.<first segment>}. */
+    /** The destination of events that match no rule: {@code <ns>.events.<first segment>}. */
     public String defaultDestination(String firstSegment) {
         return own("events." + firstSegment);
     }
 
-    /** Whether a route may not write this topic, because Tailrace itself does, or Kafka. */
+    /** Whether the topic is internal to Tailrace or Kafka, and so forbidden as a destination. */
     public boolean isReserved(String topic, List<String> subscriptions) {
         boolean isOfTheBroker = topic.startsWith("__");
         boolean isOfStreams = topic.startsWith(namespace.routerApplicationId() + "-");
@@ -106,7 +105,7 @@ public record Topics(Namespace namespace) {
                         topic.equals(retry(x)) || topic.equals(own(x + ".redelivery")) || topic.equals(deadLetters(x)));
     }
 
-    /** Whether Kafka takes this as a topic name. */
+    /** Whether Kafka accepts the topic name. */
     public static boolean isLegal(String topic) {
         return topic.length() <= MAX_LENGTH
                 && LEGAL.matcher(topic).matches()
@@ -114,7 +113,7 @@ public record Topics(Namespace namespace) {
                 && !topic.equals("..");
     }
 
-    /** Whether a subscription may bear this name. */
+    /** Whether the name is valid for a subscription. */
     public static boolean isSubscriptionName(String name) {
         return SUBSCRIPTION.matcher(name).matches() && !TAKEN.contains(name);
     }

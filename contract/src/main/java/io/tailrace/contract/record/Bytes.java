@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Bytes with the equality of their content. Shares its array with whoever made it: treat both as immutable. */
+/** A byte array wrapper that compares by content. The array is shared with the caller and must not be modified. */
 public final class Bytes {
 
     private final byte[] array;
@@ -13,27 +13,26 @@ public final class Bytes {
         this.array = array;
     }
 
-    /** Wraps without a copy. */
+    /** Wraps the array without copying it. */
     public static Bytes of(byte[] array) {
         return new Bytes(array);
     }
 
-    /** The UTF-8 bytes of a text. */
+    /** Encodes text as UTF-8. */
     public static Bytes utf8(String text) {
         return new Bytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The array itself, not a copy. */
+    /** Returns the backing array, not a copy. */
     public byte[] array() {
         return array;
     }
 
-    /** How many there are. */
     public int length() {
         return array.length;
     }
 
-    /** Read as UTF-8; what is not UTF-8 becomes U+FFFD. */
+    /** Decodes the bytes as UTF-8, replacing malformed input with U+FFFD. */
     public String utf8() {
         return new String(array, StandardCharsets.UTF_8);
     }
@@ -48,7 +47,7 @@ public final class Bytes {
         return Arrays.hashCode(array);
     }
 
-    /** Size and the first bytes in hex: never a whole payload. */
+    /** Shows only the size and the first bytes in hex, to keep payloads out of logs. */
     @Override
     public String toString() {
         int shown = Math.min(array.length, 8);

@@ -2,21 +2,21 @@ package io.tailrace.contract.record;
 
 import java.util.Locale;
 
-/** Why the commands, or the events of a subscription, of a name wait as a whole. */
+/** The reason why all commands or subscription events with one name are paused. */
 public enum HoldKind {
-    /** An operator says so, and he alone resumes it. */
+    /** An operator paused the name, and only an operator can resume it. */
     PAUSED,
-    /** What its handler depends on is away; one row at a time finds out whether it is back. */
+    /** The circuit breaker is open because a dependency is unavailable; one row at a time probes for recovery. */
     BROKEN,
-    /** No executor that met it has a handler for it, or it is switched off there. */
+    /** The handler is missing or disabled on every executor that received the name. */
     MISSING;
 
-    /** As the database has it. */
+    /** Returns the value stored in the database. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** @throws IllegalArgumentException if the database has it from a newer release */
+    /** @throws IllegalArgumentException if the value is unknown, for example written by a newer release */
     public static HoldKind of(String text) {
         return valueOf(text.toUpperCase(Locale.ROOT));
     }

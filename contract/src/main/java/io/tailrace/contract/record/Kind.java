@@ -5,31 +5,31 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What a record says of its row ({@code tailrace-kind}), and in which topics it says so. */
+/** The type of an internal Kafka record, sent in the {@code tailrace-kind} header. */
 public enum Kind {
-    /** Raw: an outbox row as it was committed. */
+    /** On a raw topic: a captured event. */
     EVENT("event"),
-    /** Raw and due: a command row. */
+    /** On a raw or due topic: a command. */
     COMMAND("command"),
-    /** Raw: an operator or an application changed a command or paused a name; {@code tailrace-control} names the act. */
+    /** On a raw topic: a command was changed or a name paused; {@code tailrace-control} holds the action. */
     CONTROL("control"),
-    /** Retry: a row of the router waits; shown only, never acted on. */
+    /** On a retry topic: a row waits in the router. Informational only. */
     WAITING("waiting"),
-    /** Retry: an attempt failed, the row waits until {@code tailrace-not-before}. */
+    /** On a retry topic: an attempt failed, and the row waits until {@code tailrace-not-before}. */
     FAILED("failed"),
-    /** Retry: the row stands behind a waiting row of its key; no attempt was used. */
+    /** On a retry topic: the row is blocked by an earlier row of its key; no attempt was used. */
     BEHIND("behind"),
-    /** Retry: the row was released before its {@code run_at}; nothing was stamped. */
+    /** On a retry topic: the row was dispatched before its {@code run_at} and was not stamped. */
     EARLY("early"),
-    /** Retry: a released row is settled: done, or found done or cancelled. */
+    /** On a retry topic: a dispatched row has completed, or was already done or cancelled. */
     DONE("done"),
-    /** Retry: the row is stamped DEAD; the dead letter follows. */
+    /** On a retry topic: the row is stamped DEAD, and its dead letter follows. */
     DEAD("dead"),
-    /** Retry and redelivery: an operator replays a dead letter. */
+    /** On a retry or redelivery topic: an operator replays a dead letter. */
     REPLAY("replay"),
-    /** Redelivery: the row is due again. */
+    /** On a redelivery topic: the row is due again. */
     REDELIVERY("redelivery"),
-    /** Due and redelivery: the router gave the row up; the executor stamps it DEAD and answers. */
+    /** On a due or redelivery topic: the router rejected the row; the executor stamps it DEAD and replies. */
     BURY("bury");
 
     private static final Map<String, Kind> BY_TEXT =
@@ -46,7 +46,7 @@ public enum Kind {
         return text;
     }
 
-    /** The kind of that text, if there is one. */
+    /** Parses a header value; returns empty if it is unknown. */
     public static Optional<Kind> of(String text) {
         return Optional.ofNullable(BY_TEXT.get(text));
     }

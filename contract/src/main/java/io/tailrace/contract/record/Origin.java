@@ -4,7 +4,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * On whose behalf a row was written: carried from the transaction that inserted it to the handler that runs it.
+ * The tenant, user and tracing context of a row, carried from the inserting transaction to the handler.
  *
  * @param tenantId at most {@value #MAX_ID} characters
  * @param userId at most {@value #MAX_ID} characters
@@ -21,19 +21,19 @@ public record Origin(
         @Nullable String causationId,
         @Nullable String traceparent) {
 
-    /** Longest tenant, user, correlation and causation id. */
+    /** The maximum length of a tenant, user, correlation or causation id. */
     public static final int MAX_ID = 64;
 
-    /** Longest list of roles. */
+    /** The maximum length of the role list. */
     public static final int MAX_ROLES = 512;
 
     /** Version 00 has 55 characters; later versions may be longer. */
     public static final int MAX_TRACEPARENT = 128;
 
-    /** Nobody in particular. */
+    /** An origin with no fields set. */
     public static final Origin NONE = new Origin(null, null, null, null, null, null);
 
-    /** That of a row which another one has caused: the same, with the other one's id as causation id. */
+    /** Returns a copy with the given row id as causation id, for a follow-up row. */
     public Origin causedBy(UUID row) {
         return new Origin(tenantId, userId, userRoles, correlationId, row.toString(), traceparent);
     }

@@ -1,9 +1,9 @@
 package io.tailrace.contract.record;
 
-/** What an event is in the database. Both ways make the same records, and both may be used side by side. */
+/** How an event is written to the database. Both modes produce the same records and can be mixed. */
 public enum OutboxMode {
-    /** A row of the outbox table: can be queried, and published again from there. */
+    /** As a row of the outbox table, which can be queried and republished. */
     TABLE,
-    /** A message in the write-ahead log and nothing else: cheaper to carry, and gone with the log. */
+    /** As a WAL message only. This is cheaper, but the database keeps no copy once the WAL is recycled. */
     MESSAGE
 }

@@ -3,21 +3,26 @@ package io.tailrace.contract.record;
 import java.util.Optional;
 
 /**
- * Where a row stands among the rows of its key: an epoch and an offset in one partition. As {@code tailrace-seq} it is the row's
- * offset in its raw topic; as {@code tailrace-place} it orders the rows of a key within a subscription (events: the seq; commands:
- * the offset in {@code <ns>.commands}, the order in which they became due). Given once, never changed.
+ * A row's sequence number within its ordering key, made of an epoch and a partition offset. It never changes once
+ * assigned.
  *
- * <p>Text form {@code <epoch>:<offset>}; in a {@code bigint} column {@link #packed()}, which sorts the same way.
+ * <p>In {@code tailrace-seq} the offset is that in the raw topic. {@code tailrace-place} orders rows for the executor:
+ * events use their seq, and commands use their offset in {@code <ns>.commands}, the order in which they became due. A
+ * command's offset gains 2^40 each time that topic is recreated. Executors count the recreations by topic id in the
+ * operations topic, so the count is lost with the operations topic.
  *
- * @param epoch raised when a raw topic is rebuilt, 0 to {@value #MAX_EPOCH}
- * @param offset of the record, 0 to {@value #MAX_OFFSET}
+ * <p>Headers use the readable form {@code <epoch>:<offset>}. Tables store {@link #packed()}, which sorts the same way;
+ * a single {@code bigint} keeps indexes and comparisons simple.
+ *
+ * @param epoch incremented when a raw topic is recreated, 0 to {@value #MAX_EPOCH}
+ * @param offset 0 to {@value #MAX_OFFSET}
  */
 public record Place(int epoch, long offset) implements Comparable<Place> {
 
     /** 15 bits. */
     public static final int MAX_EPOCH = (1 << 15) - 1;
 
-    /** 48 bits: at a million rows a second, nine years of one partition. */
+    /** 48 bits, enough for nine years at a million rows per second in one partition. */
     public static final long MAX_OFFSET = (1L << 48) - 1;
 
     public Place {
@@ -41,7 +46,7 @@ public record Place(int epoch, long offset) implements Comparable<Place> {
         return epoch + ":" + offset;
     }
 
-    /** Reads {@link #text()}; empty for anything else. */
+    /** Parses the format of {@link #text()}; returns empty for invalid input. */
     public static Optional<Place> parse(String text) {
         int colon = text.indexOf(':');
         if (colon <= 0) {

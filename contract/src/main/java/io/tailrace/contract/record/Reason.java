@@ -6,29 +6,32 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Why a row was parked. The same words stand in {@code tailrace-reason}, label metrics and select in the CLI. */
+/**
+ * The reason why a row failed or became a dead letter. Used in {@code tailrace-reason}, metric labels and command line
+ * filters.
+ */
 public enum Reason {
     /** The record or its row headers cannot be read. */
     MALFORMED,
-    /** The name is no event or command name. */
+    /** The event or command name is invalid. */
     NAME_INVALID,
-    /** The stated version contradicts the version in the name. */
+    /** The explicit version differs from the version in the name. */
     VERSION_MISMATCH,
-    /** The row does not fit the topic it should go to. */
+    /** The row exceeds the size limit of its target topic. */
     TOO_LARGE,
-    /** No route takes the event. */
+    /** No route matches the event. */
     NO_ROUTE,
     /** Every attempt of the retry policy failed. */
     RETRIES_EXHAUSTED,
     /** No handler is registered for the name. */
     HANDLER_MISSING,
-    /** The handler, or the broker of its destination, refused the row for good. */
+    /** The handler, or the destination's broker, rejected the row permanently. */
     REJECTED,
-    /** The payload cannot be read as the type that the handler asks for. */
+    /** The payload cannot be deserialized to the handler's type. */
     PAYLOAD_UNREADABLE,
-    /** The lane of the key holds more rows or bytes than allowed. */
+    /** The key's waiting rows exceed the row or byte limit of a lane. */
     LANE_OVERFLOW,
-    /** Something unforeseen was thrown while the row was looked at, on arrival or when its time had come. */
+    /** Processing threw an unexpected exception, either on arrival or when the row became due. */
     TIMER_ERROR,
     /** The row is not in its table although its transaction has ended. */
     ROW_GONE;
@@ -38,12 +41,12 @@ public enum Reason {
 
     private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-    /** The word on the wire, such as {@code retries-exhausted}. */
+    /** Returns the header value, such as {@code retries-exhausted}. */
     public String text() {
         return text;
     }
 
-    /** The reason of that word, if there is one. */
+    /** Parses a header value; returns empty if it is unknown. */
     public static Optional<Reason> of(String text) {
         return Optional.ofNullable(BY_TEXT.get(text));
     }

@@ -1,4 +1,4 @@
-/** What a record is, whatever carries it: its kind, its place among the rows of its key, its origin, the reason it was parked for. */
+/** Value types for a record's metadata: kind, sequence number, origin and failure reason. */
 @NullMarked
 package io.tailrace.contract.record;
 

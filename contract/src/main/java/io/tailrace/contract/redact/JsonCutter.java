@@ -15,18 +15,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Walks JSON (RFC 8259) byte by byte and notes where the secret values begin and end. It looks at no number and builds no tree, so that
- * what it does not cut stays as it is: duplicate keys (each is cut), numbers of any size, spaces, escapes.
+ * Finds and replaces secret values in JSON (RFC 8259), leaving all other bytes unchanged. It builds no tree, so
+ * whitespace, escapes, large numbers and duplicate keys are preserved.
  *
- * <p>At each value there are the paths that lead to it. One that ends here: the value is secret, with all below. One that cannot go on,
- * because it wants a field and this is an array or a text: the value is of a shape nobody foresaw, and the secret may be anywhere in it, so
- * that it is cut whole; {@code null} excepted. Field names are compared after their escapes are resolved. For one use.
+ * <p>A value is secret, with all its children, if a path ends at it. A non-null value is also secret if its type does
+ * not fit the path, such as an array where the path expects an object, because the secret could be anywhere in it.
+ * Field names are compared after unescaping, and every duplicate is redacted. An instance scans one document.
  *
- * <p>It is not built on Jackson, because applications get this module with the client, which has no dependencies.
+ * <p>Jackson is not used, because applications get this module with the client, which has no dependencies.
  */
 final class JsonCutter {
 
-    /** Deeper than any that is written by hand, and far from the end of a thread's stack. */
+    /** Deeper than realistic documents, yet safe from stack overflow. */
     private static final int DEEPEST = 1_000;
 
     private final byte[] in;
@@ -39,12 +39,12 @@ final class JsonCutter {
         this.in = in;
     }
 
-    /** It is not JSON, or deeper than anybody looks. */
+    /** Thrown if the input is not valid JSON or is nested too deeply. */
     static final class Unreadable extends Exception {
         private static final long serialVersionUID = 1L;
     }
 
-    /** A path, and how many of its steps led here. */
+    /** A secret path and the number of its steps matched so far. */
     private record Lead(SecretPath path, int taken) {
 
         boolean ends() {
@@ -61,14 +61,13 @@ final class JsonCutter {
     }
 
     /**
-     * Where the secrets stand.
+     * The secrets found in a document.
      *
-     * @param ranges a bit for each byte of a secret value; two values never touch
-     * @param values the texts and numbers in them; incomplete if there are more than {@link Veil#MOST_VALUES}
+     * @param ranges one bit for each byte of a secret value; two values are never adjacent
+     * @param values the secret strings and numbers; incomplete if there are more than {@link Veil#MOST_VALUES}
      */
     record Found(BitSet ranges, Set<String> values) {}
 
-    /** @throws Unreadable when no path can be applied */
     static Found find(byte[] json, List<SecretPath> paths) throws Unreadable {
         requireUtf8(json);
         JsonCutter cutter = new JsonCutter(json);
@@ -79,7 +78,7 @@ final class JsonCutter {
         return new Found(cutter.cuts, cutter.values);
     }
 
-    /** The same bytes, with others in the place of each range. */
+    /** Returns a copy of the input with each range replaced. */
     static byte[] replace(byte[] in, BitSet ranges, byte[] by) {
         ByteArrayOutputStream out = new ByteArrayOutputStream(in.length);
         int from = 0;
@@ -92,7 +91,7 @@ final class JsonCutter {
         return out.toByteArray();
     }
 
-    /** A name in bytes that are no UTF-8 might be read as a secret's name by one reader and not by another. */
+    /** Parsers differ on malformed UTF-8, so another parser could see a secret field name that this one misses. */
     private static void requireUtf8(byte[] json) throws Unreadable {
         try {
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(json));
@@ -146,7 +145,7 @@ final class JsonCutter {
         }
     }
 
-    /** Walks an object or an array. */
+    /** Scans an object or an array. */
     private void container(char close, List<Lead> leads, boolean inSecret) throws Unreadable {
         require(++depth <= DEEPEST);
         at++;
@@ -160,7 +159,7 @@ final class JsonCutter {
         depth--;
     }
 
-    /** Reads a field's name and its colon. */
+    /** Reads a field name and its colon, and returns the paths that match the field. */
     private List<Lead> intoField(List<Lead> leads) throws Unreadable {
         String name = string(!leads.isEmpty());
         space();
@@ -183,7 +182,7 @@ final class JsonCutter {
                 .toList();
     }
 
-    /** Reads a string. Returns its text without escapes if that is wanted, else an empty text. */
+    /** Reads a string. Returns the unescaped text if decoding is requested, otherwise an empty string. */
     private String string(boolean isWanted) throws Unreadable {
         require(skip('"'));
         StringBuilder text = isWanted ? new StringBuilder() : null;
@@ -257,7 +256,7 @@ final class JsonCutter {
         return in[at];
     }
 
-    /** Passes the next byte if it is this one. */
+    /** Consumes the next byte if it is the expected one. */
     private boolean skip(char wanted) {
         boolean found = at < in.length && in[at] == wanted;
         at += found ? 1 : 0;

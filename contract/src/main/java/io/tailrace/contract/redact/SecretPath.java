@@ -6,13 +6,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a secret stands: in the payload ({@code customer.card}, {@code items[*].card}, {@code [0].token}, {@code people.*.pin},
- * {@code "a.b".c}) or among the row's own headers ({@code headers.api-key}, {@code headers.*}). A field of the payload that is called
- * {@code headers} is written {@code $.headers}.
+ * A parsed path to a secret payload field or custom header.
  *
- * @param text as it was written
- * @param steps from the top of the payload; empty for the whole
- * @param header name of the header in lower case, {@value #ANY} for all; null for a path into the payload
+ * <p>Payload examples: {@code customer.card}, {@code items[*].card}, {@code [0].token}, {@code people.*.pin}, {@code
+ * "a.b".c}. Header examples: {@code headers.api-key}, {@code headers.*}. A payload field named {@code headers} is
+ * written {@code $.headers}.
+ *
+ * @param text the path as configured
+ * @param steps the steps from the payload root; empty for the whole payload
+ * @param header the lower-case header name, or {@value #ANY} for all; null for a payload path
  */
 record SecretPath(String text, List<Step> steps, @Nullable String header) {
 
@@ -20,12 +22,13 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
 
     private static final String HEADERS = "headers";
 
-    /** One step down. */
+    /** One step of a path: an object field or an array element. */
     sealed interface Step {}
 
     /**
-     * @param name of the field; null for every field
-     * @param inAnyCase whether capital letters do not matter
+     * Selects an object field.
+     *
+     * @param name null for all fields
      */
     record Field(@Nullable String name, boolean inAnyCase) implements Step {
         boolean takes(String field) {
@@ -33,7 +36,11 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
         }
     }
 
-    /** @param index of the element, from 0; -1 for every element */
+    /**
+     * Selects an array element.
+     *
+     * @param index zero-based; -1 for all elements
+     */
     record Element(int index) implements Step {
         static final int EVERY = -1;
 
@@ -46,12 +53,12 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
         steps = List.copyOf(steps);
     }
 
-    /** To a header, in the object that a row's headers are. */
+    /** Returns the path to a header within the JSON object of a row's headers. */
     static SecretPath intoHeaders(String header) {
         return new SecretPath(header, List.of(new Field(header.equals(ANY) ? null : header, true)), null);
     }
 
-    /** @throws IllegalArgumentException saying what is wrong with it */
+    /** @throws IllegalArgumentException if the syntax is invalid */
     static SecretPath parse(String text) {
         return new Reader(text).path();
     }
@@ -82,7 +89,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
                         field();
                     }
                     case '[' -> element();
-                    default -> throw wrong("a '.' or '[' is wanted at character " + (at + 1));
+                    default -> throw wrong("expected '.' or '[' at character " + (at + 1));
                 }
             }
             return !isPayload && isHeaders(steps.get(0)) ? header() : new SecretPath(text, steps, null);
@@ -95,7 +102,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
         private SecretPath header() {
             if (steps.size() != 2 || !(steps.get(1) instanceof Field field)) {
                 throw wrong(
-                        "a header is named headers.<name>, all of them headers.*; a field of the payload $.headers");
+                        "write headers.<name> for one header, headers.* for all, or $.headers for a payload field");
             }
             String name = field.name();
             return new SecretPath(text, List.of(), name == null ? ANY : name.toLowerCase(Locale.ROOT));
@@ -105,7 +112,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
             if (at < text.length() && text.charAt(at) == '"') {
                 int end = text.indexOf('"', at + 1);
                 if (end < 0) {
-                    throw wrong("a quotation mark is open");
+                    throw wrong("a quotation mark is not closed");
                 }
                 steps.add(new Field(text.substring(at + 1, end), false));
                 at = end + 1;
@@ -117,7 +124,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
             }
             String name = text.substring(start, at);
             if (name.isBlank() || !name.equals(name.strip())) {
-                throw wrong("a field has no name, or one with a space at its end; put such a name in quotation marks");
+                throw wrong("a field name is empty, or starts or ends with a space; put such a name in quotation marks");
             }
             steps.add(new Field(name.equals(ANY) ? null : name, false));
         }
@@ -130,13 +137,13 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
             } else if (index.matches("\\d{1,9}")) {
                 steps.add(new Element(Integer.parseInt(index)));
             } else {
-                throw wrong("elements are written [0] or [*]");
+                throw wrong("write array elements as [0] or [*]");
             }
             at = end + 1;
         }
 
         private IllegalArgumentException wrong(String why) {
-            return new IllegalArgumentException("'%s' is no path to a secret: %s".formatted(text, why));
+            return new IllegalArgumentException("'%s' is not a valid secret path: %s".formatted(text, why));
         }
     }
 }

@@ -16,12 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secrets of a row, as paths. A value that is cut out of a payload is replaced by {@code null}, so that what is left has the shape it
- * had and every other byte; a header that is cut keeps its name and has no value. Immutable.
+ * Redacts a row's payload and headers according to a set of secret paths. A secret payload value becomes {@code null},
+ * and all other bytes are preserved. A secret header keeps its name and loses its value. Immutable.
  */
 public final class SecretPaths {
 
-    /** A row without secrets. */
     public static final SecretPaths NONE = new SecretPaths(List.of());
 
     private static final byte[] CUT = Bytes.utf8("null").array();
@@ -31,7 +30,7 @@ public final class SecretPaths {
     private static final Pattern JSON = Pattern.compile(
             "(application/json|[^;/]+/[^;/]+\\+json|text/json)\\s*(;.*)?", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
-    /** Possessive before the name: a quote or a blank given back would make a foreign charset of {@code "utf-8"}. */
+    /** The quantifiers are possessive: backtracking over a quote or space would make {@code "utf-8"} match. */
     private static final Pattern OTHER_CHARSET =
             Pattern.compile(".*;\\s*charset\\s*=\\s*+\"?+(?!utf-?8\\b).*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
@@ -44,7 +43,7 @@ public final class SecretPaths {
                 paths.stream().map(SecretPath::header).filter(Objects::nonNull).collect(Collectors.toSet());
     }
 
-    /** @throws IllegalArgumentException when one of them is no path */
+    /** @throws IllegalArgumentException if a path is invalid */
     public static SecretPaths of(Collection<String> paths) {
         return paths.isEmpty()
                 ? NONE
@@ -52,7 +51,7 @@ public final class SecretPaths {
                         .stream().map(SecretPath::parse).toList());
     }
 
-    /** These and others. */
+    /** Returns the union of both sets of paths. */
     public SecretPaths and(SecretPaths others) {
         if (others.isEmpty() || isEmpty()) {
             return isEmpty() ? others : this;
@@ -65,21 +64,19 @@ public final class SecretPaths {
                 ofPayload.stream(), ofHeaders.stream().map(name -> new SecretPath("headers." + name, List.of(), name)));
     }
 
-    /** The row has none. */
     public boolean isEmpty() {
         return ofPayload.isEmpty() && ofHeaders.isEmpty();
     }
 
-    /** Some are in the payload. */
     public boolean arePartOfThePayload() {
         return !ofPayload.isEmpty();
     }
 
     /**
-     * The payload without the secrets; the same when it holds none, empty when the paths cannot be applied to it, because it is not
-     * JSON: then nobody knows what in it is secret.
+     * Returns the redacted payload. Returns empty if payload paths exist but the payload is not JSON, because its
+     * secrets cannot be located.
      *
-     * @param contentType of the payload; JSON is what says so
+     * @param contentType must declare JSON for the payload to be parsed
      */
     public Optional<Bytes> cut(Bytes payload, @Nullable String contentType) {
         if (ofPayload.isEmpty()) {
@@ -91,7 +88,7 @@ public final class SecretPaths {
                         : Bytes.of(JsonCutter.replace(payload.array(), found.ranges(), CUT)));
     }
 
-    /** The headers without the values of those that are secret; never touches one of Tailrace's own. */
+    /** Removes the values of secret headers. Reserved headers are never changed. */
     public Headers cut(Headers headers) {
         if (ofHeaders.isEmpty()) {
             return headers;
@@ -101,11 +98,7 @@ public final class SecretPaths {
                 .toList());
     }
 
-    /**
-     * A row's headers, a JSON object, with an empty text in the place of each that is secret; empty when they are none.
-     *
-     * @param json as the row has them
-     */
+    /** Replaces secret values in the JSON object of a row's headers with empty strings. Returns empty for invalid JSON. */
     public Optional<String> cutHeaders(String json) {
         if (ofHeaders.isEmpty()) {
             return Optional.of(json);
@@ -122,9 +115,9 @@ public final class SecretPaths {
     }
 
     /**
-     * What hides the secrets of this row in texts.
+     * Returns a mask that hides this row's secret values in error messages.
      *
-     * @param headers of the row; others may be among them
+     * @param headers the row's custom headers; may include reserved ones
      */
     public Veil veil(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
         if (isEmpty()) {
@@ -147,7 +140,6 @@ public final class SecretPaths {
         return Veil.of(values);
     }
 
-    /** Whether a header of that name is secret. */
     public boolean isSecretHeader(String key) {
         return !ofHeaders.isEmpty()
                 && !HeaderName.isReserved(key)
@@ -168,7 +160,6 @@ public final class SecretPaths {
         }
     }
 
-    /** As they were written. */
     @Override
     public String toString() {
         return paths().map(SecretPath::text).toList().toString();

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Which paths a row has, by its name. Unlike routes, every pattern that takes the name counts: one that is more specific adds paths and
- * never takes any away. A version does not matter. A row whose name is no name may be any, and so has the paths of all. Immutable.
+ * Looks up the secret paths configured for an event or command name. Unlike routes, all matching patterns apply, so a
+ * specific pattern cannot remove protection. Versions are ignored. A row with an invalid name gets all paths.
+ * Immutable.
  */
 public final class Secrets {
 
-    /** No row has secrets. */
     public static final Secrets NONE = new Secrets(Map.of(), Map.of());
 
     private static final String REST = ".*";
@@ -26,30 +26,27 @@ public final class Secrets {
     }
 
     /**
-     * @param events paths by pattern: a name, whole segments followed by {@code .*}, or {@code *}
-     * @param commands by such a pattern
-     * @throws IllegalArgumentException naming what is no pattern or no path
+     * Compiles secret paths by name pattern. A pattern is a name, whole segments followed by {@code .*}, or {@code *}.
+     *
+     * @throws IllegalArgumentException if a pattern or path is invalid
      */
     public static Secrets of(Map<String, List<String>> events, Map<String, List<String>> commands) {
         return new Secrets(compiled(events), compiled(commands));
     }
 
-    /** These, and those of others. */
+    /** Returns the union of both sets of rules. */
     public Secrets and(Secrets others) {
         return new Secrets(joined(events, others.events), joined(commands, others.commands));
     }
 
-    /** No row has any. */
     public boolean isEmpty() {
         return events.isEmpty() && commands.isEmpty();
     }
 
-    /** Of an event. */
     public SecretPaths ofEvent(String name) {
         return events.isEmpty() ? SecretPaths.NONE : paths(events, RowName.event(name));
     }
 
-    /** Of a command. */
     public SecretPaths ofCommand(String name) {
         return commands.isEmpty() ? SecretPaths.NONE : paths(commands, RowName.command(name));
     }
@@ -95,7 +92,7 @@ public final class Secrets {
         String named = isPrefix ? pattern.substring(0, pattern.length() - REST.length()) : pattern;
         return RowName.command(named)
                 .match(name -> String.join(".", name.segments()) + (isPrefix ? REST : ""), problem -> {
-                    throw new IllegalArgumentException("'%s' is no pattern of names: %s".formatted(pattern, problem));
+                    throw new IllegalArgumentException("'%s' is not a valid name pattern: %s".formatted(pattern, problem));
                 });
     }
 }

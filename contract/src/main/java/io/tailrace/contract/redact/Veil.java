@@ -5,25 +5,27 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/** Hides the secret values of one row in the text of errors, which like to quote what they could not take. Immutable. */
+/**
+ * Masks one row's secret values in error messages, which often quote their input. Both the decoded and the literal JSON
+ * form of a value are masked. Immutable.
+ */
 public final class Veil {
 
-    /** What stands where a secret stood. */
     public static final String HIDDEN = "[redacted]";
 
     /** Hides nothing: the row has no secrets. */
     public static final Veil NONE = new Veil(List.of(), false);
 
-    /** Hides every text: what is secret in the row cannot be told from what is not. */
+    /** Masks the entire text, for a row whose secrets cannot be identified. */
     static final Veil WHOLE = new Veil(List.of(), true);
 
-    /** Shorter ones are common within words and numbers, and are hidden only where they stand alone. */
+    /** Shorter values often occur inside words and numbers, so they are masked only as whole words. */
     private static final int SHORT = 4;
 
-    /** Beyond them a text is withheld, and not searched. */
+    /** With more secret values, the entire text is masked instead of searched. */
     static final int MOST_VALUES = 1_000;
 
-    /** Many times what is kept of a text, in characters. */
+    /** In characters; far more than is stored of any message. */
     private static final int MOST_SEARCHED = 256 * 1024;
 
     private final List<String> values;
@@ -35,11 +37,11 @@ public final class Veil {
     }
 
     static Veil of(Collection<String> secrets) {
-        // Before blanks are dropped: the collector stops beyond this number, so secrets may be missing.
+        // Check before dropping blank values: collection stops above this limit, so secrets may be missing.
         if (secrets.size() > MOST_VALUES) {
             return WHOLE;
         }
-        // The longest first: what is left of it after a shorter one would still tell something.
+        // Longest first: masking a shorter value inside a longer one would expose the rest of the longer one.
         List<String> values = secrets.stream()
                 .filter(value -> !value.isBlank())
                 .distinct()
@@ -48,7 +50,7 @@ public final class Veil {
         return values.isEmpty() ? NONE : new Veil(values, false);
     }
 
-    /** The text without the secrets. To be applied before anything shortens the text: half a secret is not found any more. */
+    /** Masks the secrets in a text. Call this before truncating the text, because a partial secret is not recognized. */
     public String over(String text) {
         if (isWhole) {
             return text.isEmpty() ? text : HIDDEN;
@@ -60,7 +62,7 @@ public final class Veil {
         return hidden;
     }
 
-    /** Nobody keeps more of a text than its head; without the end of it, which may be half a secret. */
+    /** Truncates a very long text to bound the search. Only the start of a message is stored anyway. */
     private String searched(String text) {
         if (values.isEmpty() || text.length() <= MOST_SEARCHED) {
             return text;
@@ -68,12 +70,12 @@ public final class Veil {
         return text.substring(0, Math.max(0, MOST_SEARCHED - values.get(0).length()));
     }
 
-    /** Of an exception, its causes included. */
+    /** Returns the masked details of an exception and its causes. */
     public ErrorTrail trailOf(Throwable error) {
         return ErrorTrail.of(error, this::over);
     }
 
-    /** Of an expected failure. */
+    /** Returns the masked details of an expected failure, without a stack trace. */
     public ErrorTrail trailOf(String errorClass, String message) {
         return ErrorTrail.of(errorClass, over(message));
     }

@@ -1,8 +1,7 @@
 /**
- * Secrets: the paths that the configuration names, and what is done to a row before it is copied where people look. {@link
- * io.tailrace.contract.redact.SecretPaths} cuts the named values out of a payload and of headers and leaves every other byte alone;
- * {@link io.tailrace.contract.redact.Veil} hides the same values in the text of errors; {@link
- * io.tailrace.contract.redact.Secrets} knows which paths a name has. Pure, and total: what cannot be cut is withheld whole.
+ * Redacts configured secrets before a row is copied or shown to operators. {@link Secrets} finds the paths for a name,
+ * {@link SecretPaths} redacts payloads and headers, and {@link Veil} masks the same values in error messages. Content
+ * that cannot be parsed is withheld entirely.
  */
 @NullMarked
 package io.tailrace.contract.redact;

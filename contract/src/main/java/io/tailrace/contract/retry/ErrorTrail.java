@@ -8,19 +8,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is kept of an error: class, message and stack, bounded, without NUL and without lone surrogates, so that a header and a
- * {@code text} column both take it. Making one never throws, whatever the exception does.
+ * The class, message and stack trace of an error, truncated for storage. NUL characters and lone surrogates are
+ * replaced, so the values fit both a Kafka header and a {@code text} column. Tolerates exceptions whose {@code
+ * getMessage} or {@code getCause} throws.
  *
- * @param errorClass name of the exception's class
  * @param message at most {@value #MAX_MESSAGE_BYTES} bytes of UTF-8, may be empty
  * @param stack at most {@value #MAX_STACK_BYTES} bytes of UTF-8, may be empty
  */
 public record ErrorTrail(String errorClass, String message, String stack) {
 
-    /** {@code tailrace-error-message}. */
+    /** The size limit of {@code tailrace-error-message}. */
     public static final int MAX_MESSAGE_BYTES = 1024;
 
-    /** {@code tailrace-error-stack} and {@code last_error}. */
+    /** The size limit of {@code tailrace-error-stack} and {@code last_error}. */
     public static final int MAX_STACK_BYTES = 8 * 1024;
 
     private static final int FRAMES_PER_CAUSE = 12;
@@ -30,28 +30,27 @@ public record ErrorTrail(String errorClass, String message, String stack) {
         stack = bounded(stack, MAX_STACK_BYTES);
     }
 
-    /** Of an exception. */
     public static ErrorTrail of(Throwable error) {
         return of(error, UnaryOperator.identity());
     }
 
     /**
-     * Of an exception whose messages may hold what must not be kept.
+     * Captures an exception whose messages may contain secrets.
      *
-     * @param hiding applied to each message before it is cut short
+     * @param hiding applied to each message before truncation
      */
     public static ErrorTrail of(Throwable error, UnaryOperator<String> hiding) {
         return new ErrorTrail(error.getClass().getName(), hiding.apply(messageOf(error)), stackOf(error, hiding));
     }
 
-    /** Of an expected failure that needs no stack. */
+    /** Captures an expected failure, without a stack trace. */
     public static ErrorTrail of(String errorClass, @Nullable String message) {
         return new ErrorTrail(errorClass, message == null ? "" : message, "");
     }
 
-    /** Cuts at a character, not within one, and replaces what neither Kafka's readers nor PostgreSQL take. */
+    /** Truncates text at a character boundary, and replaces NUL characters and lone surrogates. */
     public static String bounded(String text, int maxBytes) {
-        // No character takes less than one byte, so the rest cannot matter.
+        // Every character needs at least one byte, so later characters cannot fit.
         String head = text.length() > maxBytes ? text.substring(0, maxBytes) : text;
         byte[] bytes = wellFormed(head).getBytes(StandardCharsets.UTF_8);
         int end = Math.min(bytes.length, maxBytes);
@@ -79,7 +78,7 @@ public record ErrorTrail(String errorClass, String message, String stack) {
         }
     }
 
-    /** Each cause with its first frames: whole traces would spend the room before the root cause is reached. */
+    /** Formats only the top frames of each cause, so that the root cause fits within the size limit. */
     private static String stackOf(Throwable error, UnaryOperator<String> hiding) {
         StringBuilder out = new StringBuilder();
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -4,25 +4,25 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How often a row is tried and how long it waits between: {@code wait = min(cap, base * 2^(n-1) * U[0.8, 1.2])} after the n-th
- * failed attempt. The jitter is drawn once and stored as an instant; a row is never tried early.
+ * An attempt limit and exponential backoff with jitter. The delay after the n-th failed attempt is {@code min(cap, base
+ * * 2^(n-1) * U[0.8, 1.2])}. The jitter is drawn once and the due time is stored; a row is never retried early.
  *
- * @param base wait after the first failure, more than zero
- * @param cap longest wait, jitter included, at least {@code base}
- * @param maxAttempts attempts before the row is dead, 1 to {@value #MOST_ATTEMPTS}
+ * @param base the delay after the first failure, positive
+ * @param cap the maximum delay including jitter, at least {@code base}
+ * @param maxAttempts attempts before the row becomes a dead letter, 1 to {@value #MOST_ATTEMPTS}
  */
 public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
 
-    /** More attempts than this are an endless loop in disguise. */
+    /** The highest allowed attempt limit; more would amount to retrying forever. */
     public static final int MOST_ATTEMPTS = 1000;
 
-    /** Half the width of the jitter. */
+    /** The maximum relative deviation of a delay, in either direction. */
     public static final double JITTER = 0.2;
 
-    /** For events and subscriptions. */
+    /** The default for events and subscriptions. */
     public static final RetryPolicy EVENTS = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
-    /** For commands. */
+    /** The default for commands. */
     public static final RetryPolicy COMMANDS = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(600), 5);
 
     public RetryPolicy {
@@ -39,13 +39,13 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
         }
     }
 
-    /** Whether a row that failed this often is dead. */
+    /** Whether this number of failed attempts reaches the limit. */
     public boolean isExhausted(int attempts) {
         return attempts >= maxAttempts;
     }
 
     /**
-     * How long to wait after a failure.
+     * Returns the delay before the next attempt.
      *
      * @param attempts failed attempts so far, 1 or more
      * @param chance uniform in [0, 1), drawn once by the caller
@@ -56,7 +56,7 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
         }
         double doubled = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
         double jittered = doubled * (1 - JITTER + 2 * JITTER * chance);
-        // Rounded up: half a millisecond early is early.
+        // Round up so that a retry is never early.
         return Duration.ofMillis((long) Math.min(cap.toMillis(), Math.ceil(jittered)));
     }
 }

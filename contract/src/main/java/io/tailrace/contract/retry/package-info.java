@@ -1,4 +1,4 @@
-/** When a row is tried again, and what is written down about why it failed. */
+/** Retry backoff, and the error details recorded for a failed row. */
 @NullMarked
 package io.tailrace.contract.retry;
 

@@ -1,9 +1,9 @@
 package io.tailrace.contract.route;
 
-/** What becomes of a key when one of its rows is a dead letter. */
+/** Whether a dead letter stops the later rows of its ordering key. */
 public enum OnDeadLetter {
-    /** The rows behind it go on. */
+    /** Later rows of the key continue. */
     CONTINUE,
-    /** They wait until an operator replays, skips or discards it. */
+    /** Later rows wait until an operator replays, skips or discards the dead letter. */
     HALT_KEY
 }

@@ -7,15 +7,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What the key of a record at its destination is, and so its partition. Where it is something else than the ordering key, the order of
- * rows of one ordering key is not kept there.
+ * Selects the Kafka record key, and so the partition, of an event at its destination. Only the ordering key preserves
+ * the order of rows there.
  *
- * @param text as it is written in the configuration
- * @param header whose value is the key; empty where the key stays what it is, the ordering key, else the row id
+ * <p>There is no option for a null key: the row id spreads equally well, is stable in replays and suits compacted
+ * topics.
+ *
+ * @param text the configured value
+ * @param header the header that supplies the key; empty to keep the original record key
  */
 public record PartitionKey(String text, String header) implements Comparable<PartitionKey> {
 
-    /** The ordering key, else the row id: the key that the row has come with. */
+    /** Keeps the original record key: the ordering key, or the row id if there is none. */
     public static final PartitionKey ORDERING_KEY = new PartitionKey("ordering-key", "");
 
     private static final String OWN_HEADER = "header:";
@@ -33,10 +36,10 @@ public record PartitionKey(String text, String header) implements Comparable<Par
     }
 
     /**
-     * One of {@code ordering-key}, {@code row-id}, {@code tenant-id}, {@code user-id}, {@code correlation-id} and
-     * {@code header:<name>}.
+     * Parses {@code ordering-key}, {@code row-id}, {@code tenant-id}, {@code user-id}, {@code correlation-id} or {@code
+     * header:<name>}.
      *
-     * @throws IllegalArgumentException when it is none of them
+     * @throws IllegalArgumentException for any other text
      */
     public static PartitionKey parse(String text) {
         PartitionKey word = WORDS.get(text);
@@ -50,7 +53,7 @@ public record PartitionKey(String text, String header) implements Comparable<Par
         return new PartitionKey(text, header);
     }
 
-    /** Whether the key stays the one that the row has come with. */
+    /** Whether the original record key is kept. */
     public boolean isOrderingKey() {
         return header.isEmpty();
     }

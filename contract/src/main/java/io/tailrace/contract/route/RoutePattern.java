@@ -6,25 +6,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which events a rule takes: a name with its version ({@code sales.order.v2}), a name in all its versions ({@code sales.order}), whole
- * segments and whatever follows ({@code sales.*}), or every event ({@code *}).
+ * A pattern that matches event names in routing rules and subscriptions.
  *
- * <p>Of several rules that take an event the most specific wins. The order is total and can be read off the patterns, never off their
- * place in the file: name and version before the name, the name before every prefix, a longer prefix before a shorter one, {@code *} last.
- *
- * @param text as it is written
+ * <p>From most to least specific, a pattern is a versioned name ({@code sales.order.v2}), a name in all versions
+ * ({@code sales.order}), a prefix of whole segments ({@code sales.*}, longer prefixes first), or {@code *}. The most
+ * specific match wins, regardless of the order in the file.
  */
 public record RoutePattern(String text) {
 
-    /** Takes every event. */
+    /** Matches every event. */
     public static final String ALL = "*";
 
     private static final String REST = ".*";
 
-    /** The shortest that can follow a prefix. */
     private static final int SHORTEST_REST = ".a".length();
 
-    /** The patterns that take an event, the most specific first: the first for which there is a rule decides. */
+    /** Returns all patterns that match an event, most specific first. */
     public static List<String> taking(RowName name, int version) {
         List<String> segments = name.segments();
         String plain = String.join(".", segments);
@@ -40,7 +37,7 @@ public record RoutePattern(String text) {
         return patterns;
     }
 
-    /** Why no event can ever be taken by this pattern; empty when one can. */
+    /** Returns why this pattern can never match, or empty if it is valid. */
     public Optional<String> problem() {
         if (text.equals(ALL)) {
             return Optional.empty();
@@ -50,18 +47,18 @@ public record RoutePattern(String text) {
         }
         String prefix = text.substring(0, text.length() - REST.length());
         if (prefix.length() + SHORTEST_REST > RowName.MAX_LENGTH) {
-            return unnameable("a name that begins so has more than %d characters".formatted(RowName.MAX_LENGTH));
+            return unnameable("a name with this prefix would have more than %d characters".formatted(RowName.MAX_LENGTH));
         }
         // A prefix may have one segment, as a command name may.
         return RowName.command(prefix)
                 .match(
                         name -> name.suffixVersion().isPresent()
-                                ? Optional.of("no name goes on after its version, so this pattern takes none")
+                                ? Optional.of("the version must be the last segment, so this pattern matches no event")
                                 : Optional.empty(),
                         RoutePattern::unnameable);
     }
 
-    /** The one name that this pattern takes; empty when it takes several, or none. */
+    /** Returns the name if this is a valid pattern without a wildcard. */
     public Optional<RowName> onlyName() {
         return isPrefix() || text.equals(ALL)
                 ? Optional.empty()
@@ -73,6 +70,6 @@ public record RoutePattern(String text) {
     }
 
     private static Optional<String> unnameable(String problem) {
-        return Optional.of("no event can have a name like this: " + problem);
+        return Optional.of("the pattern matches no valid event name: " + problem);
     }
 }

@@ -9,25 +9,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A topic name with places to be filled: {@code {context}} the first segment, {@code {name}} the name without its version suffix,
- * {@code {version}} the version.
- *
- * @param text as it is written
+ * A destination topic name with placeholders that are filled from the event. {@code {context}} is the first name
+ * segment, {@code {name}} the unversioned name, and {@code {version}} the version.
  */
 public record TopicTemplate(String text) {
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{[^{}]*}");
 
-    /** The topic of an event. */
     public String fill(RowName name, int version) {
         return fill(name.context(), String.join(".", name.segments()), Integer.toString(version));
     }
 
     /**
-     * What is wrong with it whatever the event; what only some names make wrong is met when they come.
+     * Returns a problem that affects all events, if any. A template that is invalid for only some names leaves those
+     * events without a route at run time.
      *
-     * @param only the one name that leads here; empty when there are several
-     * @param isReserved whether Tailrace or Kafka itself writes a topic
+     * @param only the rule's event name; empty if the rule has a wildcard
+     * @param isReserved tests whether a topic is internal to Tailrace or Kafka
      */
     public Optional<String> problem(Optional<RowName> only, Predicate<String> isReserved) {
         String sample = only.map(
@@ -36,14 +34,14 @@ public record TopicTemplate(String text) {
         Matcher unknown = PLACEHOLDER.matcher(sample);
         if (unknown.find()) {
             return Optional.of(
-                    "unknown placeholder %s; there are {context}, {name} and {version}".formatted(unknown.group()));
+                    "unknown placeholder %s; use {context}, {name} or {version}".formatted(unknown.group()));
         }
         if (!Topics.isLegal(sample)) {
-            return Optional.of("this makes no legal topic name; allowed are 1 to %d of a-z, A-Z, 0-9, '.', '_' and '-'"
+            return Optional.of("not a legal topic name; use 1 to %d of a-z, A-Z, 0-9, '.', '_' and '-'"
                     .formatted(Topics.MAX_LENGTH));
         }
         return isReserved.test(sample)
-                ? Optional.of("%s is written by Tailrace or by Kafka itself; name another"
+                ? Optional.of("%s is written by Tailrace or by Kafka itself; choose another topic"
                         .formatted(sample.equals(text) ? "this topic" : sample))
                 : Optional.empty();
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Trees as a YAML parser would give them, made from paths. */
+/** Builds configuration trees from key paths, in the form that a YAML parser returns. */
 final class ConfigFixture {
 
     private ConfigFixture() {}
@@ -31,7 +31,7 @@ final class ConfigFixture {
         };
     }
 
-    /** The required keys and nothing else. */
+    /** Returns a tree with only the required keys. */
     static Map<String, Object> least() {
         return tree(
                 "namespace", "shop",

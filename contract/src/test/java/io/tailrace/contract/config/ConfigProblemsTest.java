@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ConfigProblemsTest {
 
     @Test
-    void everythingThatIsMissingIsNamedAtOnce() {
+    void reportsAllMissingKeys() {
         assertThat(problems(Map.of()))
                 .containsExactlyInAnyOrder(
                         "namespace: is missing",
@@ -29,7 +29,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void problemsComeInTheOrderOfTheFileWithTheirLines() {
+    void reportsProblemsInLineOrder() {
         Map<String, Object> tree = leastWith("engine.poll-interval", "10", "executor.workers", 0, "sourcse", Map.of());
         Map<String, Integer> lines = Map.of("executor.workers", 3, "engine.poll-interval", 7, "sourcse", 12);
         assertThat(problems(tree, lines, NOTHING))
@@ -48,13 +48,13 @@ class ConfigProblemsTest {
         "nmaespace, namespace",
         "executor.retry.max-attempt, executor.retry.max-attempts",
     })
-    void anUnknownKeyNamesTheOneThatWasMeant(String unknown, String meant) {
+    void suggestsClosestKey(String unknown, String meant) {
         assertThat(problems(leastWith(unknown, "1")))
                 .containsExactly(unknown + ": is not known; did you mean " + meant + "?");
     }
 
     @Test
-    void anUnknownKeyOfAnElementNamesTheOneThatWasMeant() {
+    void suggestsClosestKeyInListElement() {
         assertThat(problems(severalWith(Map.of("database", "a", "user", "u"), Map.of("databse", "b", "user", "u"))))
                 .containsExactlyInAnyOrder(
                         "sources[1].databse: is not known; did you mean sources[1].database?",
@@ -62,14 +62,14 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void oneSourceAndSeveralAreNotSaidTogether() {
+    void rejectsInvalidSourcesList() {
         Map<String, Object> both = leastWith("sources", List.of(Map.of("database", "b"), "x"), "source.port", 0);
         assertThat(problems(both))
                 .containsExactlyInAnyOrder(
-                        "sources: stands beside source: move that one into the list, and delete it there",
+                        "sources: cannot be combined with source; move that source into this list",
                         "source.port: must be 1 to 65535",
                         "sources[0].user: is missing",
-                        "sources[1]: must be a section with keys of its own");
+                        "sources[1]: must be a section with nested keys");
         assertThat(problems(severalWith())).containsExactly("sources: lists no source");
         Map<String, Object> noList = severalWith();
         noList.put("sources", Map.of("database", "a"));
@@ -77,7 +77,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void sourcesThatWouldBeNamedAlikeAreAllNamedAtOnce() {
+    void reportsAllSourceConflicts() {
         assertThat(problems(severalWith(
                         Map.of("host", "one", "database", "app", "user", "u"),
                         Map.of("host", "two", "database", "app", "user", "u"),
@@ -85,23 +85,20 @@ class ConfigProblemsTest {
                         Map.of("database", "app2", "user", "u", "name", "app"),
                         Map.of("database", "fine", "user", "u"))))
                 .containsExactlyInAnyOrder(
-                        "sources[1]: is called app like sources[0], and slot, publication, ce_source and transactional.id are named after"
-                                + " that; give one of the two a name of its own (name:)",
-                        "sources[2]: has the same tables as sources[1], those of two:5432/app: each of their rows would be published"
-                                + " twice; delete one of the two",
-                        "sources[3]: is called app like sources[0], and slot, publication, ce_source and transactional.id are named after"
-                                + " that; give one of the two a name of its own (name:)");
+                        "sources[1]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and " + "transactional.id; set a different name: on one source",
+                        "sources[2]: has the same tables as sources[1] (two:5432/app), so each row would be published twice; remove one source",
+                        "sources[3]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and " + "transactional.id; set a different name: on one source");
     }
 
     @Test
-    void aNameOfASourceHasAForm() {
+    void validatesExplicitSourceName() {
         assertThat(problems(leastWith("source.name", "a/b")))
                 .containsExactly("source: name 'a/b' must be 1 to 63 characters of A-Z, a-z, 0-9, '_', '-' and '.'");
         assertThat(problems(leastWith("source.database", "änderung/1"))).isEmpty();
     }
 
     @Test
-    void aKeyLikeNoOtherGetsNoSuggestion() {
+    void omitsSuggestionWithoutSimilarKey() {
         assertThat(problems(leastWith("colour", "blue"))).containsExactly("colour: is not known");
     }
 
@@ -116,12 +113,12 @@ class ConfigProblemsTest {
         "router.guarantee, twice, 'must be one of [exactly-once, at-least-once]'",
         "source.sslmode, maybe, 'must be one of [disable, allow, prefer, require, verify-ca, verify-full]'",
     })
-    void aValueOfTheWrongFormSaysWhichFormIsRight(String key, String value, String problem) {
+    void invalidValueReportsExpectedFormat(String key, String value, String problem) {
         assertThat(problems(leastWith(key, value))).containsExactly(key + ": " + problem);
     }
 
     @Test
-    void whatTwoKeysSayAgainstEachOtherIsAProblemOfTheirSection() {
+    void reportsConflictingKeysAgainstTheirSection() {
         assertThat(problems(leastWith("router.retry.base", "10m", "engine.max-queue-size", 10)))
                 .containsExactlyInAnyOrder(
                         "router.retry: retry cap PT5M must not be below base PT10M",
@@ -129,27 +126,27 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void aSectionWhereAValueShouldBeAndTheReverse() {
+    void rejectsWrongNodeTypes() {
         Map<String, Object> nothing = new HashMap<>();
         nothing.put("host", null);
         assertThat(problems(leastWith("http", "on", "engine.poll-interval", List.of(1), "router.routes.rules", "x")))
                 .containsExactlyInAnyOrder(
-                        "http: must be a section with keys of its own",
+                        "http: must be a section with nested keys",
                         "engine.poll-interval: must be a single value (duration)",
                         "router.routes.rules: must be a list");
         assertThat(problems(leastWith("http", nothing))).containsExactly("http.host: has no value");
     }
 
     @Test
-    void aRouteMayNotWriteATopicOfTailrace() {
+    void rejectsRouteToInternalTopic() {
         assertThat(problems(leastWith(
                         "router.routes.rules", List.of(Map.of("pattern", "a.b", "topic", "shop.events.dlq")))))
                 .containsExactly(
-                        "router.routes.rules[0]: rule 'a.b': topic 'shop.events.dlq': this topic is written by Tailrace or by Kafka itself; name another");
+                        "router.routes.rules[0]: rule 'a.b': topic 'shop.events.dlq': this topic is written by Tailrace or by " + "Kafka itself; choose another topic");
     }
 
     @Test
-    void placeholdersAreFilledFromEnvironmentAndFiles() {
+    void resolvesPlaceholdersFromEnvironmentAndFiles() {
         Surroundings surroundings =
                 surroundings(Map.of("DB_PORT", "6000", "EMPTY", ""), Map.of("/run/secret", "p${x}\n"));
         SourceConfig source = read(
@@ -167,7 +164,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void aPlaceholderThatCannotBeFilledIsNamed() {
+    void reportsUnresolvablePlaceholders() {
         assertThat(problems(leastWith(
                         "source.host", "${NOWHERE}",
                         "source.password", "${file:/gone}",
@@ -194,7 +191,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void leastIsEnough() {
+    void acceptsMinimalConfig() {
         assertThat(problems(least())).isEmpty();
     }
 }

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 class ConfigReferenceTest {
 
     @Test
-    void everyDefaultCanBeReadBackAndLiesInItsRange() {
-        // The reader goes the same way for a default as for a value of the file, so this is one reading of everything.
+    void allDefaultsAreValid() {
+        // Defaults are parsed and validated like configured values.
         assertThat(ConfigFixture.problems(ConfigFixture.least())).isEmpty();
     }
 

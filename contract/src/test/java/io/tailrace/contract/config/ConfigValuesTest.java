@@ -23,31 +23,31 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Two tests for each class of the configuration: its defaults, and every key set to something else. */
+/** Tests each configuration section with its defaults and with every key overridden. */
 class ConfigValuesTest {
 
     private static final TailraceConfig DEFAULTS = read(least());
 
     @Test
-    void eventsAreRowsUnlessSaidOtherwise() {
+    void outboxModeDefaultsToTable() {
         assertThat(DEFAULTS.outbox()).isEqualTo(new OutboxConfig(OutboxMode.TABLE));
         assertThat(read(leastWith("outbox.mode", "message")).outbox()).isEqualTo(new OutboxConfig(OutboxMode.MESSAGE));
     }
 
     @Test
-    void namespaceIsRequired() {
+    void readsNamespace() {
         assertThat(DEFAULTS.namespace()).isEqualTo(new Namespace("shop"));
     }
 
     @Test
-    void sourceByDefault() {
+    void sourceDefaults() {
         assertThat(DEFAULTS.source())
                 .isEqualTo(new SourceConfig(
                         "localhost", 5432, "shop", "app", Secret.of(""), "prefer", TableNames.DEFAULT));
     }
 
     @Test
-    void sourceExplicitly() {
+    void sourceOverrides() {
         assertThat(read(leastWith(
                                 "source.name", "books",
                                 "source.host", "db.example.org",
@@ -72,7 +72,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void severalSourcesByDefault() {
+    void multipleSourcesDefaults() {
         TailraceConfig config = read(
                 severalWith(Map.of("database", "shop", "user", "app"), Map.of("database", "ledger", "user", "tail")));
         assertThat(config.sources())
@@ -88,7 +88,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void severalSourcesExplicitly() {
+    void multipleSourcesOverrides() {
         TailraceConfig config = read(severalWith(
                 Map.of("database", "app", "user", "app", "host", "one"),
                 Map.ofEntries(
@@ -117,12 +117,12 @@ class ConfigValuesTest {
     }
 
     @Test
-    void kafkaByDefault() {
+    void kafkaDefaults() {
         assertThat(DEFAULTS.kafka()).isEqualTo(new KafkaConfig("broker:9092", Map.of()));
     }
 
     @Test
-    void kafkaExplicitly() {
+    void kafkaOverrides() {
         assertThat(read(leastWith(
                                 "kafka.bootstrap-servers",
                                 "a:1,b:2",
@@ -133,12 +133,12 @@ class ConfigValuesTest {
     }
 
     @Test
-    void topicsByDefault() {
+    void topicsDefaults() {
         assertThat(DEFAULTS.topics()).isEqualTo(new TopicsConfig(12, 3, 2, true, 1 << 20, Duration.ofDays(30)));
     }
 
     @Test
-    void topicsExplicitly() {
+    void topicsOverrides() {
         assertThat(read(leastWith(
                                 "topics.partitions",
                                 24,
@@ -157,14 +157,14 @@ class ConfigValuesTest {
     }
 
     @Test
-    void engineByDefault() {
+    void engineDefaults() {
         assertThat(DEFAULTS.engine())
                 .isEqualTo(new EngineConfig(
                         Duration.ofMillis(5), 2048, 8192, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)));
     }
 
     @Test
-    void engineExplicitly() {
+    void engineOverrides() {
         assertThat(read(leastWith(
                                 "engine.poll-interval", "20ms",
                                 "engine.max-batch-size", 100,
@@ -178,7 +178,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void routerByDefault() {
+    void routerDefaults() {
         assertThat(DEFAULTS.router())
                 .isEqualTo(new RouterConfig(
                         new RoutesConfig(Default.CONTEXT, List.of()),
@@ -191,7 +191,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void routerExplicitly() {
+    void routerOverrides() {
         assertThat(read(leastWith(
                                 "router.routes.default", "none",
                                 "router.routes.rules", List.of(Map.of("pattern", "sales.*", "topic", "sales-{name}")),
@@ -219,7 +219,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void ruleByDefaultIsAsWithoutARule() {
+    void ruleInheritsRouteDefaults() {
         assertThat(read(leastWith(
                                 "router.routes.on-dead-letter",
                                 "halt-key",
@@ -242,7 +242,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void ruleExplicitly() {
+    void ruleOverrides() {
         assertThat(read(leastWith(
                                 "router.retry.max-attempts",
                                 7,
@@ -266,12 +266,12 @@ class ConfigValuesTest {
     }
 
     @Test
-    void redactByDefault() {
+    void redactDefaults() {
         assertThat(DEFAULTS.redact()).isEqualTo(new RedactConfig(Map.of(), Map.of(), RedactConfig.Scrub.ON_DONE));
     }
 
     @Test
-    void redactExplicitly() {
+    void redactOverrides() {
         assertThat(read(leastWith(
                                 "redact.events", Map.of("sales.*", List.of("customer.card", "headers.*")),
                                 "redact.commands", Map.of("charge", List.of("iban")),
@@ -284,21 +284,21 @@ class ConfigValuesTest {
     }
 
     @Test
-    void retentionByDefault() {
+    void retentionDefaults() {
         assertThat(DEFAULTS.retention())
                 .isEqualTo(new RetentionConfig(Duration.ofDays(7), Duration.ofDays(30), Duration.ofHours(6)))
                 .isEqualTo(RetentionConfig.byDefault());
     }
 
     @Test
-    void retentionExplicitly() {
+    void retentionOverrides() {
         assertThat(read(leastWith("retention.done", "0s", "retention.dead", "90d", "retention.every", "1h"))
                         .retention())
                 .isEqualTo(new RetentionConfig(Duration.ZERO, Duration.ofDays(90), Duration.ofHours(1)));
     }
 
     @Test
-    void executorByDefault() {
+    void executorDefaults() {
         assertThat(DEFAULTS.executor())
                 .isEqualTo(new ExecutorConfig(
                         8,
@@ -310,7 +310,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void executorExplicitly() {
+    void executorOverrides() {
         assertThat(read(leastWith(
                                 "executor.workers",
                                 3,
@@ -338,7 +338,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void thePolicyOfANameIsThatOfItsVersions() {
+    void retryPolicyFallsBackToUnversionedName() {
         RetryPolicy ofName = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 3);
         RetryPolicy ofVersion = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 4);
         ExecutorConfig config = new ExecutorConfig(
@@ -354,7 +354,7 @@ class ConfigValuesTest {
     }
 
     @Test
-    void aDeadCommandStopsItsKeyIfItsNameSaysSoOrAllDo() {
+    void deadLetterPolicyResolvesOverridesByName() {
         ExecutorConfig one = read(leastWith(
                         "executor.retry-by-name",
                         Map.of(
@@ -363,7 +363,7 @@ class ConfigValuesTest {
                                 "ledger.post.v4", Map.of("on-dead-letter", "continue"))))
                 .executor();
         assertThat(one.haltsKey("ledger.post.v2")).isTrue();
-        assertThat(one.haltsKey("ledger.post.v3")).as("waits of its own").isTrue();
+        assertThat(one.haltsKey("ledger.post.v3")).as("overrides only the retry delay").isTrue();
         assertThat(one.haltsKey("ledger.post.v4")).isFalse();
         assertThat(one.haltsKey("ledger.note")).isFalse();
         assertThat(one.policyOf("ledger.post")).isEqualTo(RetryPolicy.COMMANDS);
@@ -380,12 +380,12 @@ class ConfigValuesTest {
     }
 
     @Test
-    void httpByDefault() {
+    void httpDefaults() {
         assertThat(DEFAULTS.http()).isEqualTo(new HttpConfig(true, "127.0.0.1", 9464));
     }
 
     @Test
-    void httpExplicitly() {
+    void httpOverrides() {
         assertThat(read(leastWith("http.enabled", false, "http.host", "0.0.0.0", "http.port", 0))
                         .http())
                 .isEqualTo(new HttpConfig(false, "0.0.0.0", 0));

@@ -31,7 +31,7 @@ class PastedSettingsTest {
             kafka.bootstrap-servers | one:9092,two                              | address 2
             kafka.bootstrap-servers | one:90920                                 | address 1
             """)
-    void aRefusalSaysWhatToWriteAndNoPassword(String key, String value, String advice) {
+    void invalidAddressGivesAdviceWithoutPassword(String key, String value, String advice) {
         assertThat(problems(leastWith(key, value)))
                 .singleElement()
                 .asString()
@@ -42,12 +42,12 @@ class PastedSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"db_1", " db ", "::1", "[::1]", "one:5433,two"})
-    void whatTheDriverTakesIsAHost(String host) {
+    void acceptsHostsSupportedByDriver(String host) {
         assertThat(read(leastWith("source.host", host)).source().host()).isEqualTo(host.strip());
     }
 
     @Test
-    void brokersAreReadInEveryCommonForm() {
+    void normalizesCommonBrokerListFormats() {
         for (Object servers : List.of(
                 List.of("one:1", "[::1]:2"),
                 "one:1 [::1]:2",
@@ -62,7 +62,7 @@ class PastedSettingsTest {
     }
 
     @Test
-    void propertiesMayBeNestedNumericOrListsButNotTwice() {
+    void flattensPropertiesAndRejectsDuplicates() {
         assertThat(read(leastWith(
                                 "kafka.properties.linger.ms",
                                 5,
@@ -78,14 +78,14 @@ class PastedSettingsTest {
     }
 
     @Test
-    void aDottedKeyIsShownAsSections() {
+    void dottedKeySuggestsNestedForm() {
         Map<String, Object> tree = leastWith("http.enabled", "True");
         tree.put("source.port", "1");
         assertThat(problems(tree)).singleElement().asString().contains("source: {port: …}");
     }
 
     @Test
-    void aValueThatBecamePartOfItsKeyIsNotShown() {
+    void missingSpaceAfterColonDoesNotLeakValue() {
         assertThat(problems(leastWith("source.password:s3cret", "")))
                 .singleElement()
                 .asString()

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class SubscriptionsTest {
 
     @Test
-    void byDefaultAndExplicitly() {
+    void readsDefaultsAndOverrides() {
         TailraceConfig config = read(leastWith(
                 "subscriptions.billing.events",
                 List.of("sales.order.*", "sales.refund"),
@@ -56,19 +56,19 @@ class SubscriptionsTest {
     }
 
     @Test
-    void whatCannotBeIsNamed() {
+    void reportsInvalidSubscriptions() {
         assertThat(problems(leastWith("subscriptions.billing.workers", 1)))
-                .containsExactly("subscriptions.billing.events: must be a list of texts, with one at least");
+                .containsExactly("subscriptions.billing.events: must be a non-empty list of strings");
         assertThat(problems(leastWith("subscriptions.audit.events", List.of("a.b"))))
                 .singleElement()
                 .asString()
-                .contains("subscriptions.audit", "may not be called 'audit'");
+                .contains("subscriptions.audit", "invalid subscription name 'audit'");
         assertThat(problems(leastWith("subscriptions.billing.events", List.of("sales.order.v1.*"))))
                 .singleElement()
                 .asString()
-                .contains("no name goes on after its version");
+                .contains("the version must be the last segment");
         assertThat(problems(leastWith("subscriptions.billing.evnts", List.of("a.b"))))
-                .contains("subscriptions.billing.events: must be a list of texts, with one at least");
+                .contains("subscriptions.billing.events: must be a non-empty list of strings");
         assertThat(problems(leastWith(
                         "subscriptions.billing.events",
                         List.of("a.b"),
@@ -80,7 +80,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void itsTopicsAreThoseOfEveryRouteThatMayTakeOneOfItsEvents() {
+    void subscribesToTopicsOfAllOverlappingRoutes() {
         RoutesConfig routes = new RoutesConfig(
                 RoutesConfig.Default.CONTEXT,
                 List.of(
@@ -105,7 +105,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void aCopyIsATopicWhoseEventsAllGoToAnotherOneToo() {
+    void topicIsCopiedOnlyIfAllItsEventsAreMirrored() {
         RoutesConfig.Rule moving = new RoutesConfig.Rule("sales.order", "orders").withLegacyTopic("old.{context}");
         SubscribedTopics topics = topics(new RoutesConfig(RoutesConfig.Default.NONE, List.of(moving)), "sales.*");
         assertThat(topics.isCopied("orders", List.of("old.sales"))).isTrue();
@@ -114,7 +114,7 @@ class SubscriptionsTest {
         RoutesConfig.Rule alone = new RoutesConfig.Rule("sales.refund", "orders");
         SubscribedTopics mixed = topics(new RoutesConfig(RoutesConfig.Default.NONE, List.of(moving, alone)), "sales.*");
         assertThat(mixed.isCopied("orders", List.of("old.sales")))
-                .as("refunds are nowhere else")
+                .as("refunds have no second topic")
                 .isFalse();
     }
 

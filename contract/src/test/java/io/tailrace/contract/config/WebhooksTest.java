@@ -53,7 +53,7 @@ class WebhooksTest {
     }
 
     @Test
-    void anUnderscoreInTheHostIsNamed() {
+    void reportsUnderscoreInHost() {
         assertThat(problems(leastWith(
                         "executor.webhooks",
                         Map.of(
@@ -65,7 +65,7 @@ class WebhooksTest {
     }
 
     @Test
-    void whatIsWrongIsNamedAndNotQuoted() {
+    void reportsInvalidWebhookWithoutQuotingUrl() {
         for (String url : new String[] {
             "ftp://t0ps3cret", "hooks/t0ps3cret", "https://u:t0ps3cret@hooks.example", "https://t0ps3cret example"
         }) {

@@ -35,12 +35,12 @@ class SqlStatesTest {
         "42P01, ROW",
         "P0001, ROW",
     })
-    void eachStateHasItsKind(String sqlState, FailureKind kind) {
+    void classifiesSqlState(String sqlState, FailureKind kind) {
         assertThat(SqlStates.kindOf(sqlState)).contains(kind);
     }
 
     @Test
-    void anErrorWithoutAStateHasNoKind() {
+    void returnsEmptyWithoutSqlState() {
         assertThat(SqlStates.kindOf(null)).isEmpty();
         assertThat(SqlStates.kindOf("")).isEmpty();
     }

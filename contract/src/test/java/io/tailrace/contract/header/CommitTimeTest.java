@@ -14,11 +14,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CommitTimeTest {
 
     @Test
-    void readsEveryInstantAsThePlatformDoes() {
+    void matchesJdkParserOnRandomInstants() {
         SplittableRandom random = new SplittableRandom(20260131);
         for (int i = 0; i < 20_000; i++) {
             long seconds = random.nextLong(-2_000_000_000L, 9_000_000_000L);
-            // Instants are written with no, three, six or nine digits.
+            // Instant.toString prints 0, 3, 6 or 9 fractional digits.
             int nanos = List.of(0, 120_000_000, 123_456_000, 123_456_789, 999_999_999, 1_000)
                     .get(random.nextInt(6));
             String text = Instant.ofEpochSecond(seconds, nanos).toString();
@@ -49,7 +49,7 @@ class CommitTimeTest {
                 "yesterday",
                 ""
             })
-    void isNoStricterAndNoLaxerThanThePlatform(String text) {
+    void matchesJdkParserOnEdgeCases(String text) {
         assertThat(CommitTime.millis(text)).isEqualTo(platform(text));
     }
 

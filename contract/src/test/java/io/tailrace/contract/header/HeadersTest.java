@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class HeadersTest {
 
     @Test
-    void theNamesOnTheWireAreThese() {
+    void headerKeysAreStable() {
         String names = Arrays.stream(HeaderName.values()).map(HeaderName::key).collect(Collectors.joining(" "));
         assertThat(names)
                 .isEqualTo(
@@ -32,7 +32,7 @@ class HeadersTest {
     }
 
     @Test
-    void theWordsOnTheWireAreThese() {
+    void kindAndReasonValuesAreStable() {
         assertThat(Arrays.toString(Kind.values()))
                 .isEqualTo(
                         "[event, command, control, waiting, failed, behind, early, done, dead, replay, redelivery, bury]");
@@ -57,7 +57,7 @@ class HeadersTest {
     }
 
     @Test
-    void aHeaderIsReplacedNeverAppended() {
+    void withReplacesAllPreviousValues() {
         Headers headers = Headers.of(java.util.List.of(
                         new Headers.Entry("tailrace-attempt", Bytes.utf8("1")),
                         new Headers.Entry("tailrace-attempt", Bytes.utf8("2")),
@@ -71,7 +71,7 @@ class HeadersTest {
     }
 
     @Test
-    void aDestinationSeesTheRowAndNotItsTravel() {
+    void forDestinationRemovesInternalHeaders() {
         Headers.Builder all = Headers.builder();
         for (HeaderName name : HeaderName.values()) {
             all.put(name, "1");
@@ -100,7 +100,7 @@ class HeadersTest {
     }
 
     @Test
-    void reservedKeysAreReservedInAnyCase() {
+    void reservedKeysIgnoreCase() {
         assertThat(java.util.List.of(
                         "CE_ID",
                         "ce_tenantId",
@@ -134,7 +134,7 @@ class HeadersTest {
     }
 
     @Test
-    void aPlaceReadsOnlyWhatAPlaceWrites() {
+    void placeRejectsMalformedText() {
         assertThat(Place.parse("1:4711")).contains(new Place(1, 4711));
         for (String nonsense : new String[] {
             "",

@@ -35,20 +35,20 @@ class NamesTest {
                 "order.v2",
                 "a.ö"
             })
-    void notAnEventName(String text) {
+    void rejectsInvalidEventName(String text) {
         assertThat(RowName.event(text).name()).isEmpty();
         assertThat(RowName.event(text).<String>match(name -> "valid", problem -> problem))
                 .isNotEqualTo("valid");
     }
 
     @Test
-    void aNameHasAtMost200Characters() {
+    void limitsNameTo200Characters() {
         assertThat(RowName.event("a." + "b".repeat(198)).name()).isPresent();
         assertThat(RowName.event("a." + "b".repeat(199)).name()).isEmpty();
     }
 
     @Test
-    void aCommandMayHaveOneSegment() {
+    void acceptsSingleSegmentCommandName() {
         assertThat(RowName.command("sendInvoice").name()).isPresent();
         assertThat(RowName.command("send-invoice.v3").name())
                 .map(RowName::suffixVersion)
@@ -68,18 +68,18 @@ class NamesTest {
         "sales.order-placed,  -1, ",
         "sales.order-placed.v0, , ",
     })
-    void onlyAStatedVersionThatDiffersIsAMismatch(String text, Integer stated, Integer version) {
+    void resolvesExplicitAndSuffixVersions(String text, Integer stated, Integer version) {
         OptionalInt said = stated == null ? OptionalInt.empty() : OptionalInt.of(stated);
         RowName name = RowName.event(text).name().orElseThrow();
         if (text.endsWith(".v0")) {
-            assertThat(name.segments()).as("v0 is no version but a segment").endsWith("v0");
+            assertThat(name.segments()).as("v0 is an ordinary segment").endsWith("v0");
         } else {
             assertThat(name.version(said)).isEqualTo(version == null ? OptionalInt.empty() : OptionalInt.of(version));
         }
     }
 
     @Test
-    void topicsOfANamespace() {
+    void derivesTopicNamesFromNamespace() {
         Topics topics = new Topics(new Namespace("shop"));
         assertThat(List.of(
                         topics.rawEvents(),
@@ -113,7 +113,7 @@ class NamesTest {
     }
 
     @Test
-    void slotsAreLegalAndDifferWhereTheirDatabasesDo() {
+    void slotNamesAreLegalAndDistinct() {
         Namespace shop = new Namespace("shop");
         assertThat(shop.slot("orders")).isEqualTo("tailrace_shop_orders");
         assertThat(List.of(
@@ -129,7 +129,7 @@ class NamesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "Shop", "my.shop", "1shop", "shöp", "a b"})
-    void notANamespace(String text) {
+    void rejectsInvalidNamespace(String text) {
         assertThatThrownBy(() -> new Namespace(text)).hasMessageContaining("namespace '" + text + "'");
     }
 

@@ -11,8 +11,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * The cutter against a model that knows the tree: a random document is written down piece by piece, once whole and once with
- * {@code null} in the place of each value that a walk over the tree, not over the bytes, calls secret.
+ * Compares JSON redaction with a tree-based reference model on random documents. The model serializes each document
+ * twice: unchanged, and with {@code null} for each secret value.
  */
 class CutterPropertiesTest {
 
@@ -24,7 +24,7 @@ class CutterPropertiesTest {
     private static final List<String> TEXTS =
             List.of("", "x", "\\u0041", "\\ud800", "😀", "\\\"", "\\\\", "a\\/b", "null", "{\\\"a\\\":1}");
 
-    /** A value: how it is written, and what it is made of. */
+    /** A JSON value with its exact formatting. */
     private static final class Node {
         char kind;
         String text = "";
@@ -50,12 +50,12 @@ class CutterPropertiesTest {
 
         Bytes cut = SecretPaths.of(paths.stream().map(SecretPath::text).toList())
                 .cut(Bytes.utf8(whole), "application/json")
-                .orElseThrow(() -> new AssertionError("no JSON: " + whole));
+                .orElseThrow(() -> new AssertionError("invalid JSON: " + whole));
 
         assertThat(cut.utf8()).as("%s of %s", paths, whole).isEqualTo(written(document, true));
     }
 
-    /** What is not JSON any more is never passed on, and nothing is thrown. */
+    /** Invalid JSON is never returned and causes no exception. */
     @Property(tries = 4_000)
     void aDamagedDocumentIsCutOrWithheld(@ForAll long seed) {
         Random random = new Random(seed);
@@ -68,11 +68,11 @@ class CutterPropertiesTest {
         SecretPaths paths = SecretPaths.of(List.of("a", "*.b", "[*].c"));
 
         paths.cut(damaged, "application/json")
-                // What came out is JSON, and there is nothing left to cut.
+                // The output is valid JSON, and redacting it again changes nothing.
                 .ifPresent(cut -> assertThat(paths.cut(cut, "application/json")).contains(cut));
     }
 
-    /** Whatever leads to a secret, or may: the naive way, over the tree. */
+    /** Reference implementation: marks the nodes that are secret or may contain a secret. */
     private static void mark(Node node, SecretPath path, int taken) {
         if (node.kind == 'n') {
             return;
@@ -130,7 +130,7 @@ class CutterPropertiesTest {
         return node;
     }
 
-    /** Each character in one of the ways in which it may be written. */
+    /** Encodes each character randomly as a literal or an escape. */
     private static String escaped(Random random, String name) {
         return name.chars()
                 .mapToObj(c -> c != '"' && c != '\\' && random.nextInt(3) > 0
@@ -139,7 +139,7 @@ class CutterPropertiesTest {
                                 ? "\\" + (char) c
                                 : (random.nextBoolean() ? "\\u%04x" : "\\u%04X").formatted(c))
                 .collect(Collectors.joining())
-                // Half a pair as it is and half as an escape is no text any more.
+                // A surrogate pair with only one half escaped cannot be encoded as UTF-8.
                 .transform(text -> name.codePoints().anyMatch(c -> c > 0xFFFF) ? name : text);
     }
 

@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The limit on collected secrets. */
+/** Tests the limit on the number of collected secret values. */
 class JsonCutterTest {
 
     @Test
-    void beyondTheLimitAllIsCutAndErrorTextsAreWithheld() throws Exception {
+    void redactsAllValuesAndMasksWholeMessageAboveLimit() throws Exception {
         Bytes json = Bytes.utf8(IntStream.range(0, 5_000)
                 .mapToObj(n -> "\"pin-" + n + "\"")
                 .collect(Collectors.joining(",", "{\"pins\":[\"\",\" \",", "]}")));

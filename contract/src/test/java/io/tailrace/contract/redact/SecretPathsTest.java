@@ -31,15 +31,15 @@ class SecretPathsTest {
                 "items[9].x | {'items':[1,2,3]} | {'items':[1,2,3]}",
                 "[*].pin | [{'pin':1},{'pin':'2'}] | [{'pin':null},{'pin':null}]",
                 "people.*.pin | {'people':{'x':{'pin':1},'y':{}}} | {'people':{'x':{'pin':null},'y':{}}}",
-                // Missing: nothing to cut, not a byte changes.
+                // The path is absent, so the payload is unchanged.
                 "a.b.c | {'a':{'x':1}, 'a ':2} | {'a':{'x':1}, 'a ':2}",
                 "a.b | {'a':null} | {'a':null}",
-                // A value of another shape than the path wants: the secret may be anywhere in it.
+                // The value's type does not fit the path, so the whole value is redacted.
                 "a.b | {'a':'b=4711','c':1} | {'a':null,'c':1}",
                 "a.b | {'a':[{'b':4711}],'c':1} | {'a':null,'c':1}",
                 "a[*].b | {'a':{'b':4711},'c':1} | {'a':null,'c':1}",
                 "a.b | 'text' | null",
-                // Every member of a name that is there twice, however it is written.
+                // Duplicate and escaped field names are all redacted.
                 "card | {'card':1,'CARD':2,'card':3} | {'card':null,'CARD':2,'card':null}",
                 "card | {'\\u0063ard':1,'c\\u0061rd':[2]} | {'\\u0063ard':null,'c\\u0061rd':null}",
                 "\"a.b\".c | {'a.b':{'c':1},'a':{'b':{'c':2}}} | {'a.b':{'c':null},'a':{'b':{'c':2}}}",
@@ -66,13 +66,13 @@ class SecretPathsTest {
                 "'\\x'",
                 "{'a':\u0001}"
             })
-    void whatIsNotJsonIsWithheld(String text) {
+    void withholdsInvalidJson(String text) {
         assertThat(SecretPaths.of(List.of("card")).cut(Bytes.utf8(quoted(text)), JSON))
                 .isEmpty();
     }
 
     @Test
-    void whatDoesNotSayThatItIsJsonIsWithheldThoughItMayLookLikeIt() {
+    void withholdsPayloadWithoutUtf8JsonContentType() {
         SecretPaths card = SecretPaths.of(List.of("card"));
         Bytes digits = Bytes.utf8("{}");
 
@@ -83,13 +83,13 @@ class SecretPathsTest {
         assertThat(card.cut(digits, "application/vnd.shop+json; charset=UTF-8")).contains(digits);
         assertThat(card.cut(digits, "application/json; charset=\"utf-8\"")).contains(digits);
         assertThat(card.cut(digits, "application/json;charset = \"UTF8\"; v=1")).contains(digits);
-        // Nothing of the payload is secret: it goes as it is, whatever it is.
+        // Without payload paths, any content type passes unchanged.
         assertThat(SecretPaths.of(List.of("headers.*")).cut(digits, "text/plain"))
                 .contains(digits);
     }
 
     @Test
-    void bytesThatAreNoUtf8AndDepthWithoutEndAreWithheld() {
+    void withholdsMalformedUtf8AndExcessiveNesting() {
         SecretPaths card = SecretPaths.of(List.of("card"));
         byte[] overlong = "{\"?ard\":4711}".getBytes(StandardCharsets.ISO_8859_1);
         overlong[2] = (byte) 0xE3;
@@ -101,7 +101,7 @@ class SecretPathsTest {
     }
 
     @Test
-    void headersLoseTheirValuesAndTailracesOwnDoNot() {
+    void redactsCustomHeadersButNotReservedOnes() {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_ID, "1")
                 .add("Api-Key", Bytes.utf8("k-4711"))
@@ -119,7 +119,7 @@ class SecretPathsTest {
     }
 
     @Test
-    void theHeadersOfARowLoseTheSameValuesAndStayAnObjectOfTexts() {
+    void redactsJsonHeadersToEmptyStrings() {
         SecretPaths key = SecretPaths.of(List.of("headers.api-key"));
 
         assertThat(key.cutHeaders("{ \"Api-Key\":\"k\",\"region\" : \"eu\"}"))
@@ -131,7 +131,7 @@ class SecretPathsTest {
     }
 
     @Test
-    void aVeilHidesWhatTheTextQuotesInEachOfItsForms() {
+    void masksDecodedAndEscapedSecrets() {
         Headers headers = Headers.builder().add("token", Bytes.utf8("t-0815")).build();
         Veil veil = SecretPaths.of(List.of("card", "pin", "headers.token"))
                 .veil(Bytes.utf8("{\"card\":{\"no\":\"4711\\u002d0042\",\"cvc\":[7]},\"pin\":\"\"}"), JSON, headers);
@@ -143,12 +143,12 @@ class SecretPathsTest {
         assertThat(veil.trailOf(thrown).message()).doesNotContain("4711").doesNotContain("4711-0042");
         assertThat(veil.trailOf(thrown).stack()).doesNotContain("t-0815").contains("SecretPathsTest");
         assertThat(veil.over("x".repeat(256 * 1024 - 5) + "4711-0042"))
-                .as("cut in half")
+                .as("secret spans the search limit")
                 .doesNotContain("4711");
     }
 
     @Test
-    void aPayloadThatCannotBeReadHidesEveryMessage() {
+    void masksWholeMessageForUnreadablePayload() {
         Veil veil = SecretPaths.of(List.of("card")).veil(Bytes.utf8("4711"), "text/plain", Headers.empty());
 
         assertThat(veil.over("cannot take 4711")).isEqualTo("[redacted]");
@@ -175,14 +175,14 @@ class SecretPathsTest {
                 "headers[0]",
                 "headers.a.b"
             })
-    void whatIsNoPathIsRefused(String text) {
+    void rejectsInvalidPath(String text) {
         assertThatThrownBy(() -> SecretPaths.of(List.of(text)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("'" + text + "' is no path to a secret");
+                .hasMessageContaining("'" + text + "' is not a valid secret path");
     }
 
     @Test
-    void everyPatternThatTakesANameCountsAndAnInvalidNameHasThePathsOfAll() {
+    void mergesMatchingPatternsAndAppliesAllToInvalidName() {
         Secrets secrets = Secrets.of(
                 Map.of(
                         "sales.*", List.of("card"),
@@ -200,7 +200,7 @@ class SecretPathsTest {
         assertThat(secrets.ofCommand("charge")).hasToString("[iban]");
         assertThat(secrets.ofCommand("sales.order").isEmpty()).isTrue();
         assertThatThrownBy(() -> Secrets.of(Map.of("a b", List.of()), Map.of()))
-                .hasMessageContaining("'a b' is no pattern of names");
+                .hasMessageContaining("'a b' is not a valid name pattern");
     }
 
     private static String quoted(String json) {

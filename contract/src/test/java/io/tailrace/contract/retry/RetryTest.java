@@ -24,7 +24,7 @@ class RetryTest {
     }
 
     @Test
-    void jitterGoesFromEightTenthsToTwelveTenths() {
+    void jitterIsWithinTwentyPercent() {
         assertThat(RetryPolicy.COMMANDS.waitAfter(1, 0)).isEqualTo(Duration.ofSeconds(8));
         assertThat(RetryPolicy.COMMANDS.waitAfter(1, 0.5)).isEqualTo(Duration.ofSeconds(10));
         assertThat(RetryPolicy.COMMANDS.waitAfter(2, 0.999999999)).isEqualTo(Duration.ofSeconds(24));
@@ -32,7 +32,7 @@ class RetryTest {
     }
 
     @Test
-    void fiveAttemptsAreTheBudget() {
+    void defaultsToFiveAttemptsAndRejectsInvalidPolicies() {
         assertThat(RetryPolicy.EVENTS.isExhausted(4)).isFalse();
         assertThat(RetryPolicy.EVENTS.isExhausted(5)).isTrue();
         assertThatThrownBy(() -> new RetryPolicy(Duration.ofSeconds(2), Duration.ofSeconds(1), 5))
@@ -52,7 +52,7 @@ class RetryTest {
     }
 
     @Test
-    void anExceptionThatIsItsOwnCauseThatHasNoMessageOrAHugeStackLeavesATrail() {
+    void capturesCyclicOversizedAndThrowingExceptions() {
         RuntimeException round = new RuntimeException("a\0b\ud800c€") {
             @Override
             public synchronized Throwable getCause() {

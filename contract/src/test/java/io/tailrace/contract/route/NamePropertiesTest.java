@@ -12,7 +12,7 @@ import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Names and the patterns that take them, against a reading of the rules that takes no short cuts. */
+/** Compares name parsing and pattern matching with a naive reference implementation on random input. */
 class NamePropertiesTest {
 
     private static final String FIRST = "abzAZ";
@@ -33,7 +33,7 @@ class NamePropertiesTest {
         assertThat(name.version(OptionalInt.of(version))).hasValue(version);
         int other = version == 7 ? 8 : 7;
         assertThat(name.version(OptionalInt.of(other)))
-                .as("only a stated version that differs from the suffix is a mismatch")
+                .as("an explicit version conflicts only with a different suffix")
                 .isEqualTo(versioned ? OptionalInt.empty() : OptionalInt.of(other));
     }
 
@@ -69,7 +69,7 @@ class NamePropertiesTest {
 
         assertThat(taking).doesNotHaveDuplicates();
         assertThat(new HashSet<>(taking))
-                .as("all that take it and no other")
+                .as("exactly the matching patterns")
                 .isEqualTo(rules.stream()
                         .filter(rule -> takes(rule, segments, version))
                         .collect(java.util.stream.Collectors.toSet()));
@@ -133,7 +133,7 @@ class NamePropertiesTest {
         };
     }
 
-    /** Never one that reads like a version, and none that is reserved. */
+    /** Generates segments that are neither versions nor reserved. */
     private static List<String> segments(Random random, int count) {
         List<String> segments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
