@@ -292,7 +292,7 @@ class EventPipelineTest {
             UUID id = billing.comes("shop.named", Map.of());
             billing.await(id, "DEAD turn=1 attempts=1 hold= reason=payload-unreadable");
             assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + id + "'"))
-                    .contains(Named.class.getName() + " refuses it")
+                    .contains(Named.class.getName() + " rejected the value")
                     .doesNotContain("its n is");
         }
     }

@@ -101,7 +101,7 @@ class WebhookTest {
                     .containsEntry("tailrace-attempt", "1")
                     .containsEntry(
                             "tailrace-error-message",
-                            "localhost was sent the request and gave no valid answer (IOException)");
+                            "the request to localhost was sent but got no valid response (IOException)");
         }
     }
 
@@ -146,11 +146,11 @@ class WebhookTest {
             assertThat(shop.answersTo(bad, 1).get(0))
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "rejected")
-                    .containsEntry("tailrace-error-message", "localhost answers HTTP 400");
+                    .containsEntry("tailrace-error-message", "localhost returned HTTP 400");
             UUID moved = shop.due(NAME, "k");
             assertThat(shop.answersTo(moved, 1).get(0))
                     .containsEntry("tailrace-reason", "rejected")
-                    .containsEntry("tailrace-error-message", "localhost answers HTTP 301, which is not followed");
+                    .containsEntry("tailrace-error-message", "localhost returned HTTP 301; redirects are not followed");
             assertThat(shop.row(bad).toString() + shop.row(moved) + shop.answersTo(bad, 1))
                     .doesNotContain("t0ps3cret");
         }

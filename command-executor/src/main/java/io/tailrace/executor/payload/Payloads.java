@@ -92,10 +92,14 @@ public final class Payloads {
             if (message.startsWith("Cannot map `null`")) {
                 return Mismatch.missing(input.getTargetType()) + where;
             }
-            return "the value does not fit %s%s (%s)".formatted(input.getTargetType().getTypeName(), where, kind);
+            return "the value does not fit %s%s (%s)"
+                    .formatted(input.getTargetType().getTypeName(), where, kind);
         }
         return "%s%s (%s)"
-                .formatted(mismatch instanceof JsonParseException ? "invalid JSON" : "the value does not fit", where, kind);
+                .formatted(
+                        mismatch instanceof JsonParseException ? "invalid JSON" : "the value does not fit",
+                        where,
+                        kind);
     }
 
     private static String field(JsonProcessingException mismatch) {

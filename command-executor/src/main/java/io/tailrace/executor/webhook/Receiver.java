@@ -69,8 +69,9 @@ final class Receiver {
         private static final long serialVersionUID = 1L;
 
         AddressRefused(String host, InetAddress address) {
-            super("%s resolves to %s, which is not public; to allow it, set executor.webhooks.<name>.allow-private: true"
-                    .formatted(host, address.getHostAddress()));
+            super(
+                    "%s resolves to %s, which is not public; to allow it, set executor.webhooks.<name>.allow-private: true"
+                            .formatted(host, address.getHostAddress()));
         }
     }
 
@@ -142,7 +143,8 @@ final class Receiver {
             HttpRequest.newBuilder().header("Host", "localhost");
         } catch (IllegalArgumentException tooLate) {
             throw new StartRefused(
-                    "webhooks must set the Host header, but this JVM's HTTP client was initialized without allowing it; start" + " the JVM with -D" + ALLOWED + "=host");
+                    "webhooks must set the Host header, but this JVM's HTTP client was initialized without allowing it; start"
+                            + " the JVM with -D" + ALLOWED + "=host");
         }
     }
 

@@ -114,10 +114,10 @@ class PayloadReaderTest {
     void whatIsUnreadableIsNamedByFieldAndPositionAndNotByItsValue() {
         unreadable(
                 "{\"customer\": \"c\", \"lines\": [{\"sku\": \"a\", \"count\": 1},\n {\"sku\": \"b\", \"count\": \"s3cret\"}]}",
-                "it does not fit int in field lines[1].count at line 2, column 24 (InvalidFormatException)");
+                "the value does not fit int in field lines[1].count at line 2, column 24 (InvalidFormatException)");
         unreadable("{\"lines\": \"s3cret\"}", "in field lines at line 1, column 11");
         unreadable("{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " refuses it at line 1");
-        unreadable("{\"customer\": s3cret}", "it is no JSON");
+        unreadable("{\"customer\": s3cret}", "invalid JSON");
         unreadable("null", "the payload is null");
     }
 

@@ -19,7 +19,8 @@ class FailingCommandsTest {
         "429, true, 23, false",
         "503, true, 24, true"
     })
-    void repeatedFailureCountsDependingOnAgeAndOtherSuccesses(int status, boolean othersSucceed, int hours, boolean expected) {
+    void repeatedFailureCountsDependingOnAgeAndOtherSuccesses(
+            int status, boolean othersSucceed, int hours, boolean expected) {
         FailingCommands failing = new FailingCommands();
         UUID id = new UUID(0, 1);
         assertThat(failing.usesAttempt(id, StatusKind.of(status), Instant.EPOCH))

@@ -21,7 +21,9 @@ final class Addresses {
 
     static final ValueType<String> DATABASE_HOST = new ValueType<>("text", text -> host(text, NO_URL), text -> text);
     static final ValueType<String> LISTEN_HOST = new ValueType<>(
-            "text", text -> host(text, "must not be a URL; write an address such as 127.0.0.1 or 0.0.0.0"), text -> text);
+            "text",
+            text -> host(text, "must not be a URL; write an address such as 127.0.0.1 or 0.0.0.0"),
+            text -> text);
     static final ValueType<String> DATABASE = new ValueType<>("text", Addresses::database, text -> text);
 
     /** The driver accepts a list of hosts; the key {@code port} applies to the last one. */

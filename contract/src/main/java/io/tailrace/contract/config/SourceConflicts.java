@@ -35,7 +35,8 @@ final class SourceConflicts {
         }
         if (later.name().equals(earlier.name())) {
             return Optional.of(
-                    ("has the same name (%s) as %s, so they would share slot, publication, ce_source and transactional.id; set" + " a different name: on one source")
+                    ("has the same name (%s) as %s, so they would share slot, publication, ce_source and transactional.id; set"
+                                    + " a different name: on one source")
                             .formatted(later.name(), place));
         }
         return Optional.empty();

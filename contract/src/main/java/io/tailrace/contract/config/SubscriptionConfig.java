@@ -47,11 +47,13 @@ public record SubscriptionConfig(
         Keys.SUBSCRIPTION_WORKERS.require(workers);
         if (!Topics.isSubscriptionName(name)) {
             throw new IllegalArgumentException(
-                    ("invalid subscription name '%s': use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, " + "events, commands and audit are reserved")
+                    ("invalid subscription name '%s': use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, "
+                                    + "events, commands and audit are reserved")
                             .formatted(name));
         }
         if (events.isEmpty()) {
-            throw new IllegalArgumentException("subscription '%s' must list at least one event pattern".formatted(name));
+            throw new IllegalArgumentException(
+                    "subscription '%s' must list at least one event pattern".formatted(name));
         }
         Set<String> before = new HashSet<>();
         for (String pattern : events) {

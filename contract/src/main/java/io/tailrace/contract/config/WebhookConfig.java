@@ -53,7 +53,8 @@ public record WebhookConfig(
         boolean isHttp = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
         if (isHttp && uri.getHost() == null && uri.getRawAuthority() != null) {
             throw new IllegalArgumentException(
-                    "the host in url may contain only letters, digits, '-' and '.'; give a host with '_', such as a Compose " + "service, an alias");
+                    "the host in url may contain only letters, digits, '-' and '.'; give a host with '_', such as a Compose "
+                            + "service, an alias");
         }
         if (!isHttp || uri.getHost() == null || uri.getUserInfo() != null || uri.getFragment() != null) {
             throw new IllegalArgumentException(

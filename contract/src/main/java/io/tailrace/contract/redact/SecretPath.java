@@ -101,8 +101,7 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
 
         private SecretPath header() {
             if (steps.size() != 2 || !(steps.get(1) instanceof Field field)) {
-                throw wrong(
-                        "write headers.<name> for one header, headers.* for all, or $.headers for a payload field");
+                throw wrong("write headers.<name> for one header, headers.* for all, or $.headers for a payload field");
             }
             String name = field.name();
             return new SecretPath(text, List.of(), name == null ? ANY : name.toLowerCase(Locale.ROOT));
@@ -124,7 +123,8 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
             }
             String name = text.substring(start, at);
             if (name.isBlank() || !name.equals(name.strip())) {
-                throw wrong("a field name is empty, or starts or ends with a space; put such a name in quotation marks");
+                throw wrong(
+                        "a field name is empty, or starts or ends with a space; put such a name in quotation marks");
             }
             steps.add(new Field(name.equals(ANY) ? null : name, false));
         }

@@ -92,7 +92,8 @@ public final class Secrets {
         String named = isPrefix ? pattern.substring(0, pattern.length() - REST.length()) : pattern;
         return RowName.command(named)
                 .match(name -> String.join(".", name.segments()) + (isPrefix ? REST : ""), problem -> {
-                    throw new IllegalArgumentException("'%s' is not a valid name pattern: %s".formatted(pattern, problem));
+                    throw new IllegalArgumentException(
+                            "'%s' is not a valid name pattern: %s".formatted(pattern, problem));
                 });
     }
 }

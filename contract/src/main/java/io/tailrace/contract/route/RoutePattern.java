@@ -47,7 +47,8 @@ public record RoutePattern(String text) {
         }
         String prefix = text.substring(0, text.length() - REST.length());
         if (prefix.length() + SHORTEST_REST > RowName.MAX_LENGTH) {
-            return unnameable("a name with this prefix would have more than %d characters".formatted(RowName.MAX_LENGTH));
+            return unnameable(
+                    "a name with this prefix would have more than %d characters".formatted(RowName.MAX_LENGTH));
         }
         // A prefix may have one segment, as a command name may.
         return RowName.command(prefix)

@@ -33,8 +33,7 @@ public record TopicTemplate(String text) {
                 .orElseGet(() -> fill("context", "context.name", "1"));
         Matcher unknown = PLACEHOLDER.matcher(sample);
         if (unknown.find()) {
-            return Optional.of(
-                    "unknown placeholder %s; use {context}, {name} or {version}".formatted(unknown.group()));
+            return Optional.of("unknown placeholder %s; use {context}, {name} or {version}".formatted(unknown.group()));
         }
         if (!Topics.isLegal(sample)) {
             return Optional.of("not a legal topic name; use 1 to %d of a-z, A-Z, 0-9, '.', '_' and '-'"

@@ -85,9 +85,11 @@ class ConfigProblemsTest {
                         Map.of("database", "app2", "user", "u", "name", "app"),
                         Map.of("database", "fine", "user", "u"))))
                 .containsExactlyInAnyOrder(
-                        "sources[1]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and " + "transactional.id; set a different name: on one source",
+                        "sources[1]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and "
+                                + "transactional.id; set a different name: on one source",
                         "sources[2]: has the same tables as sources[1] (two:5432/app), so each row would be published twice; remove one source",
-                        "sources[3]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and " + "transactional.id; set a different name: on one source");
+                        "sources[3]: has the same name (app) as sources[0], so they would share slot, publication, ce_source and "
+                                + "transactional.id; set a different name: on one source");
     }
 
     @Test
@@ -142,7 +144,8 @@ class ConfigProblemsTest {
         assertThat(problems(leastWith(
                         "router.routes.rules", List.of(Map.of("pattern", "a.b", "topic", "shop.events.dlq")))))
                 .containsExactly(
-                        "router.routes.rules[0]: rule 'a.b': topic 'shop.events.dlq': this topic is written by Tailrace or by " + "Kafka itself; choose another topic");
+                        "router.routes.rules[0]: rule 'a.b': topic 'shop.events.dlq': this topic is written by Tailrace or by "
+                                + "Kafka itself; choose another topic");
     }
 
     @Test

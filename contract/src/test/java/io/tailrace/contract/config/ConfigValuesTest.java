@@ -363,7 +363,9 @@ class ConfigValuesTest {
                                 "ledger.post.v4", Map.of("on-dead-letter", "continue"))))
                 .executor();
         assertThat(one.haltsKey("ledger.post.v2")).isTrue();
-        assertThat(one.haltsKey("ledger.post.v3")).as("overrides only the retry delay").isTrue();
+        assertThat(one.haltsKey("ledger.post.v3"))
+                .as("overrides only the retry delay")
+                .isTrue();
         assertThat(one.haltsKey("ledger.post.v4")).isFalse();
         assertThat(one.haltsKey("ledger.note")).isFalse();
         assertThat(one.policyOf("ledger.post")).isEqualTo(RetryPolicy.COMMANDS);

@@ -112,13 +112,13 @@ class RoutesTest {
         assertThat(problems)
                 .hasSize(13)
                 .anyMatch(each -> each.contains("more than 200 characters"))
-                .anyMatch(each -> each.contains("legacy-topic is the topic itself"))
+                .anyMatch(each -> each.contains("legacy-topic equals topic"))
                 .anyMatch(each -> each.contains("same pattern"))
                 .anyMatch(each -> each.contains("'retry.requested'") && each.contains("reserved"))
                 .anyMatch(each -> each.contains("'sales.*.placed'"))
-                .anyMatch(each -> each.contains("after its version"))
+                .anyMatch(each -> each.contains("the version must be the last segment"))
                 .anyMatch(each -> each.contains("{contxt}"))
-                .anyMatch(each -> each.contains("no legal topic name"))
+                .anyMatch(each -> each.contains("not a legal topic name"))
                 .filteredOn(each -> each.contains("written by Tailrace or by Kafka itself"))
                 .hasSize(5);
     }
