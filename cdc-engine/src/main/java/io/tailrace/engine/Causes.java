@@ -13,14 +13,14 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 
-/** What ended a run, or kept it from beginning, in words. */
+/** Formats the error that ended or prevented an engine run as a message for logs and health checks. */
 final class Causes {
 
     private static final int MAX_BYTES = 400;
 
     private Causes() {}
 
-    /** Whether waiting will not help: no such user, password or database, or a right that is missing. */
+    /** Whether the error needs an operator: a wrong user, password or database, or a missing privilege. */
     static boolean needsSomebody(SQLException e) {
         return SqlStates.kindOf(e.getSQLState())
                 .filter(FailureKind.OPERATOR::equals)
@@ -40,8 +40,8 @@ final class Causes {
         if (!"42501".equals(e.getSQLState())) {
             return "the database: " + e.getMessage();
         }
-        return ("The database %s at %s:%d refuses user %s: %s. As an administrator, grant what is missing:"
-                        + " GRANT USAGE ON SCHEMA %7$s TO %6$s; GRANT SELECT, UPDATE ON %8$s TO %6$s")
+        return ("The database %s at %s:%d refuses user %s: %s. As an administrator, grant the missing privileges: GRANT "
+                        + "USAGE ON SCHEMA %7$s TO %6$s; GRANT SELECT, UPDATE ON %8$s TO %6$s")
                 .formatted(
                         source.database(),
                         source.host(),

@@ -30,36 +30,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine: supervises one run after the other. A run that fails is closed as a whole and a new one is built, after a wait that
- * doubles; nothing is ever retried within a run, because Debezium drops the batch that it retries.
+ * Copies outbox and command rows from PostgreSQL's WAL to the raw Kafka topics, exactly once.
  *
- * <p>Any number of engines may be started for one source; one holds the lease and streams, the others wait and touch nothing.
+ * <p>The work is done by one {@link EngineRun} at a time. A failed run is closed and replaced after an exponential
+ * backoff. Nothing is retried within a run, because Debezium drops the batch that it retries.
  *
- * <p>Thread-safe. One thread supervises; Debezium, the producer and the lease have their own.
+ * <p>Any number of engines may be started for one source. The lease holder streams; the others are read-only standbys.
+ *
+ * <p>Thread-safe. One thread supervises; Debezium, the producer and the lease have their own threads.
  */
 public final class CdcEngine implements Part {
 
     private static final Logger LOG = LoggerFactory.getLogger(CdcEngine.class);
 
-    /** How often a standby asks for the lease. */
     private static final Duration STANDBY_PAUSE = Duration.ofMillis(250);
 
     private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(15);
 
-    /** An outage shows itself sooner than this; a start that takes longer goes on in the background. */
+    /** How long {@link #start} blocks. An outage is detected sooner; a slower start continues in the background. */
     private static final Duration START_PATIENCE = Duration.ofSeconds(20);
 
-    /** A run that has streamed for so long did not fail at its start: the waits begin small again. */
+    /** A run that lasted this long started successfully, so its failure resets the backoff. */
     private static final Duration SETTLED = Duration.ofSeconds(30);
 
-    /** What a stop gets on top of its timeout, for all that is not Debezium. */
+    /** Added to the stop timeout for everything other than Debezium. */
     private static final Duration STOP_MARGIN = Duration.ofMillis(500);
 
     private static final Duration STOP_LOOK = Duration.ofMillis(100);
 
-    /** Exit code of a process that was halted because Debezium did not stop: start it again. */
+    /** Exit code of a process that was halted because Debezium did not stop. The process should be restarted. */
     public static final int HALT_STATUS = 70;
 
     private static final Runnable HALT = () -> Runtime.getRuntime().halt(HALT_STATUS);
@@ -76,8 +77,8 @@ public final class CdcEngine implements Part {
     private final AtomicBoolean started = new AtomicBoolean();
     private final CompletableFuture<Boolean> firstOutcome = new CompletableFuture<>();
 
-    // Held while it is decided whether the supervisor may be interrupted: in a call that an outage can hold up,
-    // never while it stops a run in order.
+    // Guards the flag below. The supervisor may be interrupted in a call that an outage can block, but never while it
+    // stops a run gracefully.
     private final Object interruption = new Object();
     private boolean interruptible;
 
@@ -86,33 +87,33 @@ public final class CdcEngine implements Part {
     private final SlotWatch watch;
     private final Rehearsal rehearsal;
 
-    /** Whether somebody waits in {@link #start} for the first outcome. */
+    /** Whether the caller of {@link #start} still waits for the first outcome. */
     private volatile boolean awaited = true;
 
-    // The run that is under way, for the question whether it holds the slot.
+    // Lets close() check whether a run may still hold the slot.
     private volatile @Nullable EngineRun current;
 
-    /** An engine that halts the JVM if Debezium does not stop in time. */
+    /** Creates an engine that halts the JVM if Debezium does not stop in time. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock) {
         this(config, registry, clock, BatchWatcher.NOBODY);
     }
 
-    /** The same, watched. */
+    /** Creates an engine that also reports each step of each batch to a listener. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, BatchWatcher watcher) {
         this(config, registry, clock, HALT, watcher, EngineState.SHORTEST_SILENCE);
     }
 
     /**
-     * An engine that leaves it to the caller what happens if Debezium does not stop.
+     * Creates an engine with a custom action for the case that Debezium does not stop.
      *
-     * @param halt called when Debezium still runs at the end of the stop timeout: it holds the slot, whatever the timeouts of the
-     *     server, so only the end of the process lets another engine take over
+     * @param halt called if Debezium still runs after the stop timeout. Debezium then keeps the slot regardless of the
+     *     server's timeouts, so another engine can take over only after this process exits.
      */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, Runnable halt) {
         this(config, registry, clock, halt, BatchWatcher.NOBODY, EngineState.SHORTEST_SILENCE);
     }
 
-    /** @param shortestSilence less than that is none, however fast the heartbeat */
+    /** @param shortestSilence lower bound of the stall timeout, regardless of the heartbeat interval */
     CdcEngine(
             TailraceConfig config,
             MeterRegistry registry,
@@ -121,7 +122,6 @@ public final class CdcEngine implements Part {
             BatchWatcher watcher,
             Duration shortestSilence) {
         this.config = Objects.requireNonNull(config);
-
         this.halt = Objects.requireNonNull(halt);
         this.watcher = Objects.requireNonNull(watcher);
         this.connections = new SourceConnections(config.source());
@@ -145,7 +145,7 @@ public final class CdcEngine implements Part {
     public void start() {
         KafkaCheck.require(config.kafka());
         if (!started.compareAndSet(false, true) || isClosing()) {
-            throw new IllegalStateException("an engine is started once");
+            throw new IllegalStateException("an engine can be started only once, and not after close()");
         }
         state.become(Health.State.STARTING, "");
         watch.start(config.engine().heartbeatInterval());
@@ -156,7 +156,7 @@ public final class CdcEngine implements Part {
             throw e.getCause() instanceof StartRefused refused ? refused : new IllegalStateException(e.getCause());
         } catch (TimeoutException stillTrying) {
             awaited = false;
-            LOG.warn("The start takes long and goes on in the background: slot={}", config.slot());
+            LOG.warn("The engine is slow to start; the start continues in the background: slot={}", config.slot());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -179,7 +179,7 @@ public final class CdcEngine implements Part {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } finally {
-            // Only now: an engine that has given up holds back log, and that must be seen for as long as it is there.
+            // Closed last: the slot of a failed engine retains WAL, and the metrics must keep showing that.
             watch.close();
             connections.abort();
         }
@@ -189,7 +189,7 @@ public final class CdcEngine implements Part {
         long deadline = System.nanoTime()
                 + config.engine().stopTimeout().plus(STOP_MARGIN).toNanos();
         do {
-            // Ends what an outage can hold up; again and again, because a call may swallow an interrupt.
+            // Aborts calls that an outage blocks. Repeated, because a call may swallow an interrupt.
             synchronized (interruption) {
                 if (interruptible) {
                     connections.abort();
@@ -202,7 +202,9 @@ public final class CdcEngine implements Part {
         if (supervisor.isAlive() && run != null && run.mayHoldSlot()) {
             haltNow("the engine");
         } else if (supervisor.isAlive()) {
-            LOG.warn("The engine has not stopped in time and is left behind; it holds nothing: slot={}", config.slot());
+            LOG.warn(
+                    "The engine did not stop in time; its thread is abandoned and does not hold the slot: slot={}",
+                    config.slot());
         }
     }
 
@@ -234,7 +236,7 @@ public final class CdcEngine implements Part {
             state.giveUp(String.valueOf(refused.getMessage()), awaited && !firstOutcome.isDone());
             firstOutcome.completeExceptionally(refused);
         } catch (RuntimeException | Error bug) {
-            LOG.error("The engine has a bug and has stopped; restart the process: slot={}", config.slot(), bug);
+            LOG.error("The engine stopped after an unexpected error; restart the process: slot={}", config.slot(), bug);
             state.become(Health.State.FAILED, bug.toString());
             firstOutcome.completeExceptionally(bug);
         } finally {
@@ -243,7 +245,7 @@ public final class CdcEngine implements Part {
         }
     }
 
-    /** One try for the lease and, with it, one run; says what ended it, or nothing when another engine holds the lease. */
+    /** Executes one run under the lease. Returns why it ended; empty if another engine holds the lease. */
     private String attempt() {
         try {
             beInterruptible(true);
@@ -271,12 +273,12 @@ public final class CdcEngine implements Part {
             state.become(Health.State.STANDBY, holder);
             firstOutcome.complete(true);
         }
-        // Once it has passed, nothing more is asked; until then health says why this one could not take over.
+        // The check is repeated until it passes. Until then the health detail shows why a takeover would fail.
         rehearsal
                 .look()
                 .ifPresent(obstacle -> state.become(
                         Health.State.STANDBY,
-                        obstacle.isEmpty() ? holder : holder + "; this one could not take over: " + obstacle));
+                        obstacle.isEmpty() ? holder : holder + "; this standby could not take over: " + obstacle));
     }
 
     private String run(Lease lease) {
@@ -286,7 +288,7 @@ public final class CdcEngine implements Part {
             state.become(Health.State.STARTING, "");
             run.start(lease);
             beInterruptible(false);
-            state.become(Health.State.STARTING, "slot " + config.slot() + ": reading on from the last position");
+            state.become(Health.State.STARTING, "slot " + config.slot() + ": resuming from the last position");
             firstOutcome.complete(true);
             return awaitEnd(run, lease);
         } catch (NotNow notNow) {
@@ -296,7 +298,7 @@ public final class CdcEngine implements Part {
         } catch (StartRefused refused) {
             throw refused;
         } catch (RuntimeException e) {
-            LOG.debug("A run could not begin: slot={}", config.slot(), e);
+            LOG.debug("Engine run failed to start: slot={}", config.slot(), e);
             return Causes.describe(e, config.kafka());
         } finally {
             beInterruptible(false);
@@ -357,7 +359,7 @@ public final class CdcEngine implements Part {
         halt.run();
     }
 
-    /** At the start what nobody will mend by waiting is refused; later, a password that is being changed is waited for. */
+    /** An error that needs an operator refuses the first start. Later it is retried, as for a password rotation. */
     private String sqlFailure(SQLException e) {
         if (Causes.needsSomebody(e) && !firstOutcome.isDone()) {
             throw Causes.refused(config.source(), e);
@@ -369,7 +371,7 @@ public final class CdcEngine implements Part {
         synchronized (interruption) {
             interruptible = may;
             if (!may) {
-                // One that came too late must not meet the stop that follows.
+                // Clears a late interrupt, which would disturb the graceful stop that follows.
                 var unused = Thread.interrupted();
             }
         }

@@ -22,12 +22,11 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the engine counts and times. Every name begins with {@code tailrace.engine.} ({@code tailrace_engine_} in Prometheus) and
- * carries the tag {@code slot}. A gauge whose value nobody knows at the moment is NaN. Thread-safe.
+ * Registers and updates the engine's metrics. Every name starts with {@code tailrace.engine.} ({@code tailrace_engine_}
+ * in Prometheus) and has the tag {@code slot}. A gauge is NaN while its value is unknown. Thread-safe.
  */
 public final class EngineMetrics {
 
-    /** What every name begins with. */
     public static final String PREFIX = "tailrace.engine.";
 
     private final Progress progress;
@@ -53,25 +52,25 @@ public final class EngineMetrics {
         this.registry = registry;
         this.tags = Tags.of("slot", slot);
         rows = counter("rows", "Rows and control messages committed to the raw topics");
-        batches = counter("batches", "Kafka transactions, or looks at the log that brought nothing to write");
-        rebuilds = counter("rebuilds", "Times everything was closed and begun anew after a failure");
-        skipped = counter("skipped.at.start", "Rows of a replay that were in the raw topics already");
+        batches = counter("batches", "Batches processed, including those with nothing to write to Kafka");
+        rebuilds = counter("rebuilds", "Restarts of the stream after a failure");
+        skipped =
+                counter("skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
         omitted = counter(
                 "payloads.omitted",
-                "Rows that are too large for Kafka: they went on without their payload, to be dead letters");
+                "Rows too large for Kafka, which were sent without their payload and become dead letters");
         batchSize = DistributionSummary.builder(PREFIX + "batch.size")
-                .description("Rows of a Kafka transaction")
+                .description("Rows per Kafka transaction")
                 .baseUnit("rows")
                 .tags(tags)
                 .register(registry);
         batchDuration = Timer.builder(PREFIX + "batch.duration")
-                .description("From the first rows of a Kafka transaction to its commit")
+                .description("Time from the first row of a Kafka transaction to its commit")
                 .tags(tags)
                 .publishPercentileHistogram()
                 .register(registry);
         commitToRaw = Timer.builder(PREFIX + "commit.to.raw")
-                .description(
-                        "From a transaction's commit to its commit in Kafka, the difference of the two clocks taken out")
+                .description("Time from the commit in PostgreSQL to the commit in Kafka, corrected for clock skew")
                 .tags(tags)
                 .publishPercentileHistogram()
                 .register(registry);
@@ -79,7 +78,8 @@ public final class EngineMetrics {
             startSteps.put(
                     step,
                     Timer.builder(PREFIX + "start.step")
-                            .description("Each step of a start, from the lease to the first rows or heartbeat")
+                            .description(
+                                    "Duration of each startup step, from acquiring the lease to the first row or heartbeat")
                             .tags(tags.and("step", step.text()))
                             .register(registry));
         }
@@ -91,7 +91,7 @@ public final class EngineMetrics {
         gauge(
                 "heartbeat.age",
                 "seconds",
-                "Since the newest heartbeat that came through the log was written; NaN on a standby",
+                "Age of the newest heartbeat received from the WAL; NaN on a standby",
                 metrics -> metrics.progress
                         .heartbeatAge()
                         .map(EngineMetrics::seconds)
@@ -99,46 +99,50 @@ public final class EngineMetrics {
         gauge(
                 "progress.age",
                 "seconds",
-                "Since anything came through the log: readiness follows it",
+                "Time since the last progress in the WAL; determines readiness",
                 metrics -> seconds(metrics.progress.age()));
         gauge(
                 "position.lsn",
                 null,
-                "Last commit that is in Kafka, as a number",
+                "LSN of the last commit published to Kafka, as a number",
                 metrics -> metrics.progress.positionLsn().map(Long::doubleValue).orElse(Double.NaN));
-        gauge("lease.held", null, "1 while this engine is the one that streams", metrics -> metrics.leaseHeld ? 1 : 0);
+        gauge("lease.held", null, "1 while this engine holds the lease", metrics -> metrics.leaseHeld ? 1 : 0);
         for (Health.State one : Health.State.values()) {
             Gauge.builder(
                             PREFIX + "state",
                             this,
                             metrics -> metrics.health.get().state() == one ? 1 : 0)
-                    .description("1 for the state that the engine is in")
+                    .description("1 for the engine's current state")
                     .tags(tags.and("state", one.name().toLowerCase(Locale.ROOT)))
                     .register(registry);
         }
     }
 
     private void slotGauges() {
-        slotGauge("slot.retained", "bytes", "Log that the server keeps for the slot", SlotFigures::retainedBytes);
-        slotGauge("slot.unconfirmed", "bytes", "Log after what the slot has confirmed", SlotFigures::unconfirmedBytes);
+        slotGauge("slot.retained", "bytes", "WAL that the server retains for the slot", SlotFigures::retainedBytes);
+        slotGauge("slot.unconfirmed", "bytes", "WAL after the slot's confirmed LSN", SlotFigures::unconfirmedBytes);
         slotGauge(
                 "slot.safe.wal",
                 "bytes",
-                "Log that may still be written before the slot is in danger; NaN when nothing limits it",
+                "WAL that can still be written before the slot may be invalidated; NaN if unlimited",
                 seen -> seen.safeBytes().map(Long::doubleValue).orElse(Double.NaN));
-        slotGauge("slot.active", null, "1 while somebody streams from the slot", seen -> seen.active() ? 1 : 0);
-        slotGauge("slot.lost", null, "1 when the server has thrown log away unread", seen -> seen.isLost() ? 1 : 0);
+        slotGauge("slot.active", null, "1 while a client streams from the slot", seen -> seen.active() ? 1 : 0);
+        slotGauge(
+                "slot.lost",
+                null,
+                "1 if the server has removed WAL that the slot still needed",
+                seen -> seen.isLost() ? 1 : 0);
         slotGauge(
                 "position.lag",
                 "bytes",
-                "Log between the last commit that is in Kafka and its end; NaN on a standby",
+                "WAL written after the last commit published to Kafka; NaN on a standby",
                 seen -> progress.positionLsn()
                         .map(lsn -> Math.max(0.0, (double) (seen.endLsn() - lsn)))
                         .orElse(Double.NaN));
         slotGauge(
                 "clock.ahead",
                 "seconds",
-                "How far the database's clock is ahead of ours",
+                "How far the database's clock is ahead of the engine's",
                 seen -> seconds(seen.clockAhead()));
     }
 

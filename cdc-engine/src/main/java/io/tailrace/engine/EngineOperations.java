@@ -19,14 +19,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What an operator can do about an engine that does not run. Stateless; opens what it needs for each call. */
+/**
+ * Implements the operator commands {@code engine check} and {@code engine recover}. Stateless; each call opens its own
+ * connections.
+ */
 public final class EngineOperations {
 
     private final TailraceConfig config;
     private final Source source;
     private final Preflight preflight;
 
-    /** For the source of a configuration. */
     public EngineOperations(TailraceConfig config) {
         this.config = Objects.requireNonNull(config);
         this.preflight = Preflight.of(config);
@@ -34,16 +36,16 @@ public final class EngineOperations {
     }
 
     /**
-     * What an engine would be refused for by database and position, in the words in which it would say it; empty when it would start.
-     * Changes nothing, takes no lease and can be asked while an engine runs.
+     * Returns the reasons why an engine would refuse to start, given the database and the stored position; empty if it
+     * would start. Read-only and without the lease, so it may be called while an engine runs.
      *
-     * @throws SQLException when the database cannot be asked
-     * @throws org.apache.kafka.common.KafkaException when Kafka cannot be asked
+     * @throws SQLException if the database cannot be queried
+     * @throws org.apache.kafka.common.KafkaException if Kafka cannot be queried
      */
     public List<String> refusals() throws SQLException {
 
-        // Twice: an engine that runs moves position and slot while they are looked at. The slot as it was before the
-        // position is never ahead of it, the log as it is after it never behind, unless something is wrong.
+        // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
+        // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.
         SourceFacts before = source.facts();
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.Ids ids = topics.ids();
@@ -53,15 +55,15 @@ public final class EngineOperations {
         return words(facts.owner().isPresent() ? found.problems() : found.ofSource());
     }
 
-    /** The same as far as the database alone can tell. */
+    /** Like {@link #refusals}, but checks only the database. */
     public List<String> refusalsWithoutPosition() throws SQLException {
         return words(source.problems());
     }
 
     /**
-     * Brings the source to where an engine can start; see {@link Recovery}.
+     * Closes or accepts a gap so that an engine can start again; see {@link Recovery}.
      *
-     * @param progress hears, in words, what is under way
+     * @param progress receives a message for each step
      */
     public Report recover(Order order, Clock clock, Consumer<String> progress) throws SQLException {
         return new Recovery(config, order, clock, progress).run();

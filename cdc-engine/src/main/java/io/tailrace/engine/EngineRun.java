@@ -36,25 +36,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One life of the engine, from the lease to the first failure. Single use: whatever goes wrong ends it, and the next one begins at
- * the position in Kafka. The order of the steps is what makes that safe:
+ * One streaming attempt of the engine, from acquiring the lease to the first failure or a stop. Single use: the next
+ * run resumes at the position stored in Kafka. The order of the startup steps makes that safe:
  *
  * <ol>
- *   <li>the lease is held before anything is touched (the caller's);
- *   <li>the slot is freed of a former holder, the producer fenced: from here on nobody else can confirm or commit;
- *   <li>the position is read, to the end: what a former holder had under way is decided by now;
- *   <li>the pre-flight judges source and position together;
- *   <li>only then does the log flow.
+ * <li>The caller acquires the lease before anything is modified.
+ * <li>The previous holder's walsender is terminated and its producer fenced, so it can no longer confirm or commit.
+ * <li>The position is read. The previous holder's last transaction is committed or aborted by now.
+ * <li>The preflight check compares source and position.
+ * <li>Streaming starts.
  * </ol>
  */
 final class EngineRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineRun.class);
 
-    /** What a batch gets to end in order before its transaction is broken off. */
+    /** How long a stop waits for the current batch before it aborts the transaction. */
     private static final Duration BATCH_PATIENCE = Duration.ofSeconds(2);
 
-    /** How often the server hears from its reader, unless {@code wal_sender_timeout} asks for more. */
+    /** Interval of status updates to the server, unless {@code wal_sender_timeout} requires a shorter one. */
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(10);
 
     private final TailraceConfig config;
@@ -89,7 +89,7 @@ final class EngineRun {
         this.watcher = watcher;
     }
 
-    /** Something it needs is down or not ready; it passes by itself. */
+    /** Thrown when the start fails for a temporary reason and should be retried. */
     static final class NotNow extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -100,23 +100,23 @@ final class EngineRun {
     }
 
     /**
-     * Goes through the steps and returns when the log flows.
+     * Executes the startup steps and returns once Debezium is started.
      *
-     * @throws StartRefused when going on would lose or double rows
-     * @throws NotNow when waiting is right
+     * @throws StartRefused if streaming would lose or duplicate rows
+     * @throws NotNow if the start should be retried
      */
     void start(Lease lease) throws SQLException {
-        // First whose tables these are: an engine that is refused must leave no topics behind.
+        // Ownership is checked first: a refused engine must not create topics.
         judge(withoutPosition(source.facts()));
         steps.done(Step.PREFLIGHT);
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.Ids ids = topics.ensure(config.topics().autoCreate());
         steps.done(Step.TOPICS);
-        // A process that stood still until here would end a healthy stream and fence a healthy producer. It could
-        // double nothing, but it would disturb.
+        // A process that was paused until now may have lost the lease. It could not duplicate rows, but it would
+        // terminate its successor's stream and fence its producer.
         lease.confirm();
         if (!source.freeSlot()) {
-            throw new NotNow("slot " + config.slot() + " is still in use by a backend that does not end");
+            throw new NotNow("slot " + config.slot() + " is still in use by a backend that could not be terminated");
         }
         steps.done(Step.SLOT);
         RawProducer raw = topics.producer();
@@ -125,7 +125,7 @@ final class EngineRun {
         steps.done(Step.FENCE);
         Optional<Position> last = topics.lastPosition(ids);
         steps.done(Step.POSITION);
-        // Read again: until the producer was fenced and the slot freed, a former holder could move both.
+        // Read again: the previous holder could advance slot and position until it was terminated and fenced.
         SourceFacts facts = source.facts(last);
         Position from = decide(preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), raw)
                 .dated(progress.databaseNowMicros() / 1_000);
@@ -133,20 +133,20 @@ final class EngineRun {
         source.storeRecordLimit(
                 RawProducer.largestRecord(config.kafka(), config.topics().maxMessageBytes()));
         steps.done(Step.JUDGE);
-        // The server does not report skipped rows. The pre-flight of the next run judges the change.
+        // The server does not report skipped rows. The next run's preflight check evaluates the change.
         watch.onPublicationChange(
                 from.ties().publicationVersion(),
                 () -> ended.complete("the publication was altered and is checked again"));
         stream(raw, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
-        // An idle log would show only at the next beat that it flows.
+        // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.heartbeat();
         LOG.info("Streaming: slot={} position={} found={}", config.slot(), from.text(), last.isPresent());
     }
 
-    /** Something has come all the way: the start is over. */
+    /** Records the end of the startup, when the first row or heartbeat has been processed. */
     void arrived() {
         steps.done(Step.STREAM);
-        LOG.info("Rows flow: slot={} {}", config.slot(), steps.text());
+        LOG.info("Engine startup completed: slot={} {}", config.slot(), steps.text());
     }
 
     /** Completes with the reason for ending the run. The caller may complete it too. */
@@ -155,9 +155,9 @@ final class EngineRun {
     }
 
     /**
-     * Stops everything that was begun, in the reverse order, whatever state it is in.
+     * Stops whichever components were started.
      *
-     * @return whether the slot has been let go
+     * @return whether the slot has been released
      */
     boolean stop(Duration patience) throws InterruptedException {
         long deadline = System.nanoTime() + patience.toNanos();
@@ -165,7 +165,8 @@ final class EngineRun {
         try {
             if (publisher != null && !publisher.stop(shorter(BATCH_PATIENCE, patience.dividedBy(2)))) {
                 LOG.info(
-                        "A batch is under way and does not end; its transaction is broken off: slot={}", config.slot());
+                        "The current batch did not finish in time for the stop; its transaction is aborted: slot={}",
+                        config.slot());
                 closeProducer();
             }
             if (stream != null) {
@@ -177,12 +178,15 @@ final class EngineRun {
         return stopped;
     }
 
-    /** Whether Debezium was begun, which holds the slot until it has stopped. */
+    /** Whether Debezium was started. It holds the slot until it has stopped. */
     boolean mayHoldSlot() {
         return stream != null;
     }
 
-    /** What can be judged before the position is known. A gap is judged with it, if there is one, to be written down there. */
+    /**
+     * The problems to report before the position is read. If a position exists, gaps are deferred so that they can be
+     * stored with it.
+     */
     private List<Problem> withoutPosition(SourceFacts facts) {
         boolean started = facts.owner().map(Owner::started).orElse(false);
         return preflight.problems(facts).stream()
@@ -191,12 +195,12 @@ final class EngineRun {
     }
 
     private Position decide(Assessment found, RawProducer raw) throws SQLException {
-        // Gaps are stored: a log that has grown and a publication that is complete again look healthy.
+        // Gaps are stored because they become invisible once the WAL has grown or the publication is repaired.
         Optional<String> logGap = found.gap(Gap.LOG);
         if (logGap.isPresent()) {
             source.storeRefusal(logGap.get());
         }
-        // The publication of a wrong server says nothing about the position.
+        // Only if the server matches the position: another server's publication is irrelevant to it.
         found.last()
                 .filter(last ->
                         found.next().isPresent() && last.ties().refusal().isEmpty())
@@ -205,8 +209,8 @@ final class EngineRun {
                 .ifPresent(raw::commit);
         judge(found.problems());
         Position from = found.next().orElseThrow();
-        // Committed before the first row: from now on a missing position is a lost one, and changes compare with this
-        // publication.
+        // Committed before the first row. From now on a missing position counts as lost, and this version of the
+        // publication is the baseline for detecting changes.
         if (found.last().filter(last -> last.ties().equals(from.ties())).isEmpty()) {
             raw.commit(from);
         }
@@ -232,7 +236,7 @@ final class EngineRun {
                 CommittedOffsets.class.getName(),
                 source.heartbeatQuery());
 
-        // While the queue is full nothing else answers the server.
+        // While the queue is full, only these status updates keep the connection alive.
         settings.setProperty(
                 "status.update.interval.ms",
                 Long.toString(

@@ -10,22 +10,24 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The state of an engine. {@code become} is the only place where it changes; progress and log follow there. The supervisor's thread
- * changes it, any thread may read.
+ * Tracks an engine's lifecycle state, logs its transitions and derives its health. Only the supervisor thread changes
+ * the state; any thread may read it.
+ *
+ * <p>Transitions:
  *
  * <pre>
- * NEW -> STARTING -> READY <-> WAITING      with the lease; WAITING while nothing comes through, or between two runs
- *         |  ^                   |
- *         v  |                   v
- *       STANDBY <----------------+           somebody else has the lease
- * any -> FAILED | STOPPED                    for good
+ * NEW -> STARTING -> READY <-> WAITING     with the lease; WAITING during a stall or between runs
+ *         |  ^                    |
+ *         v  |                    v
+ *        STANDBY <----------------+        another engine holds the lease
+ * any -> FAILED | STOPPED                  terminal
  * </pre>
  */
 final class EngineState {
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineState.class);
 
-    /** Less than that is no silence, however fast the heartbeat. */
+    /** Default lower bound of the stall timeout. */
     static final Duration SHORTEST_SILENCE = Duration.ofSeconds(15);
 
     private final String slot;
@@ -35,7 +37,7 @@ final class EngineState {
     private volatile String heartbeatObstacle = "";
     private volatile Health state = new Health(Health.State.NEW, "");
 
-    /** @param shortest less than that is no silence, however fast the heartbeat: {@link #SHORTEST_SILENCE} */
+    /** @param shortest lower bound of the stall timeout, which otherwise is three heartbeat intervals */
     EngineState(String slot, EngineConfig config, Progress progress, Duration shortest) {
         this.slot = Objects.requireNonNull(slot);
         this.progress = Objects.requireNonNull(progress);
@@ -43,7 +45,7 @@ final class EngineState {
         this.silence = three.compareTo(shortest) > 0 ? three : shortest;
     }
 
-    /** What the engine is doing. Ready means that something has come through the log within the last three heartbeats. */
+    /** Returns the current health. The engine is ready only if it made progress within the stall timeout. */
     Health health() {
         Health now = state;
         if (now.state() != Health.State.READY) {
@@ -54,11 +56,11 @@ final class EngineState {
         if (age.compareTo(silence) > 0) {
             return new Health(
                     Health.State.WAITING,
-                    "nothing has come through the log of slot %s for %d s, not even a heartbeat%s"
+                    "no rows or heartbeats received from slot %s for %d s%s"
                             .formatted(
                                     slot,
                                     age.toSeconds(),
-                                    obstacle.isEmpty() ? "" : ": none can be written, " + obstacle));
+                                    obstacle.isEmpty() ? "" : ": heartbeats cannot be written: " + obstacle));
         }
         if (!obstacle.isEmpty()) {
             return new Health(
@@ -68,31 +70,31 @@ final class EngineState {
                 .filter(behind -> behind.compareTo(silence) > 0)
                 .map(behind -> new Health(
                         Health.State.READY,
-                        "slot %s: catching up, what comes through now was written %d s ago or more"
-                                .formatted(slot, behind.toSeconds())))
+                        "slot %s: catching up, the stream lags by %d s or more".formatted(slot, behind.toSeconds())))
                 .orElse(now);
     }
 
-    /** How long nothing may come through before that is silence. */
+    /** How long the stream may make no progress before it counts as stalled. */
     Duration silence() {
         return silence;
     }
 
-    /** Why no heartbeat can be written; empty when it can. */
+    /** Sets the error of the last heartbeat write; empty if there is none. */
     void heartbeatObstacle(String why) {
         heartbeatObstacle = why;
     }
 
     /**
-     * Gives up for good.
+     * Enters the terminal state FAILED.
      *
-     * @param isTold whether whoever waits for the start is told: of several sources one that is refused is started again and again
+     * @param isTold whether the caller of {@code start()} receives the error. It is then logged only at debug level,
+     *     because a process with several sources restarts a refused one repeatedly.
      */
     void giveUp(String detail, boolean isTold) {
         become(Health.State.FAILED, detail, isTold ? Level.DEBUG : Level.ERROR);
     }
 
-    /** Changes it, and logs edges, not beats. */
+    /** Sets the state, and logs it if it changed. */
     void become(Health.State next, String detail) {
         become(next, detail, level(next));
     }

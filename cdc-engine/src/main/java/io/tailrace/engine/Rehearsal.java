@@ -21,16 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a standby does instead of a start: the steps of it that only look, and none that touches slot, transactional id or topics. So a
- * standby that could not take over says so while there is time, and one that can has loaded and compiled most of what a takeover runs.
- * Used by the supervisor alone. Each runs on a thread of its own: brokers that do not answer hold it up for a minute and a half, and
- * the lease may become free meanwhile. Then it runs on beside the takeover, and touches nothing of it.
+ * Checks that a standby engine could take over, by running the read-only steps of a start. It does not modify the slot,
+ * the transactional id or the topics. This reveals problems early and warms up the JVM. A takeover repeats the checks,
+ * because their results may have changed.
+ *
+ * <p>Polled only by the supervisor. Each check runs on its own thread, because unreachable brokers block it for 90
+ * seconds and the lease may become free meanwhile. A check may safely overlap the takeover.
  */
 final class Rehearsal {
 
     private static final Logger LOG = LoggerFactory.getLogger(Rehearsal.class);
 
-    /** After one that failed. */
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
     private static final int MAX_OBSTACLE_BYTES = 400;
@@ -48,10 +49,10 @@ final class Rehearsal {
     }
 
     /**
-     * Begins one if none has passed yet and the last one is long enough ago.
+     * Starts a check if none has passed yet and the retry interval has elapsed.
      *
-     * @return of one that has ended since the last call, what would stand in the way of a takeover, an empty text when nothing would;
-     *     else nothing
+     * @return the problem found by a check that finished since the last call, or an empty string if it passed; absent
+     *     if no check finished
      */
     Optional<String> look() {
         CompletableFuture<String> last = underWay;
@@ -66,7 +67,7 @@ final class Rehearsal {
         return Optional.empty();
     }
 
-    /** Adds to the health of a standby whether the checks of a takeover have passed. */
+    /** Adds to a standby's health whether the check has passed. */
     Health addResult(Health health) {
         return new Health(health.state(), health.detail(), passed && health.state() == Health.State.STANDBY);
     }

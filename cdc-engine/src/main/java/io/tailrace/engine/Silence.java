@@ -11,15 +11,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens to one run. When no heartbeat comes through it writes one itself, which tells two things apart that look alike from
- * outside: that it cannot be written, which Debezium says to nobody, and that the run is deaf. A run is deaf when one of its connections is dead
- * without a word; TCP would find out after a quarter of an hour, and a new run connects anew.
+ * Detects a replication stream that has stalled on a dead connection, so that the engine can reconnect. TCP alone would
+ * take about 15 minutes to notice.
  *
- * <p>One that reads a giant transaction is silent too, and must not be ended, or it would begin anew for ever. Then the walsender has
- * work. So the verdict needs a walsender that was never seen at work, for twice the bound after the first; and as long as
- * nothing has come through this run, one that is gone altogether: a new run would read the same again.
+ * <p>When no heartbeat arrives, the detector writes one itself. That distinguishes a stalled stream from heartbeats
+ * that cannot be written, which Debezium does not report.
  *
- * <p>Used by the supervisor alone, many times a second.
+ * <p>A stream is also silent while the server decodes a very large transaction, and restarting it would repeat that
+ * work forever. So a stall is reported only if the walsender stays idle for two further timeouts. If the run has
+ * received nothing yet, the walsender must be gone, because a new run would read the same WAL again.
+ *
+ * <p>Not thread-safe; the supervisor polls it many times a second.
  */
 final class Silence {
 
@@ -30,22 +32,22 @@ final class Silence {
     private final Writer heartbeat;
     private final EngineState state;
 
-    // When the run was first seen to be silent without a reason.
+    // When the stream was first seen silent with an idle or missing walsender.
     private long deafNanos;
     private boolean deaf;
 
-    // When a heartbeat was last written here.
+    // When this detector last tried to write a heartbeat.
     private long writtenNanos;
     private boolean asked;
     private boolean written;
     private boolean refused;
 
-    /** What writes a heartbeat: {@link Source#heartbeat}. */
+    /** Writes a heartbeat; see {@link Source#heartbeat}. */
     interface Writer {
         void write() throws SQLException;
     }
 
-    /** @param bound how long is silence: less is none */
+    /** @param bound how long the stream may be silent before a stall is suspected */
     Silence(String slot, Duration bound, Writer heartbeat, EngineState state) {
         this.slot = Objects.requireNonNull(slot);
         this.bound = Objects.requireNonNull(bound);
@@ -54,12 +56,12 @@ final class Silence {
     }
 
     /**
-     * How the run does at one moment.
+     * The progress of the stream at one moment.
      *
-     * @param heartbeatAge since the newest heartbeat that has come through was written
-     * @param progressAge since anything came through
-     * @param arrived whether anything has come through this run
-     * @param slot what the server says; empty when it does not answer
+     * @param heartbeatAge time since the newest received heartbeat was written
+     * @param progressAge time since the last progress of any kind
+     * @param arrived whether this run has received a row or heartbeat
+     * @param slot empty if the server does not respond
      */
     record Run(Duration heartbeatAge, Duration progressAge, boolean arrived, Optional<SlotFigures> slot) {
 
@@ -72,7 +74,7 @@ final class Silence {
         }
     }
 
-    /** Takes a look; says why the run is to be ended, or nothing. */
+    /** Returns the reason to end the run if the stream has stalled. */
     Optional<String> look(Run run, long nowNanos) {
         if (run.heartbeatAge().compareTo(bound) <= 0) {
             asked = false;
@@ -98,7 +100,7 @@ final class Silence {
         }
         return nowNanos - deafNanos > 2 * bound.toNanos()
                 ? Optional.of(
-                        "nothing has come through the log for %d s, not even a heartbeat that could be written, and the walsender %s"
+                        "the stream has stalled: nothing received for %d s although a heartbeat was written, and the walsender %s"
                                 .formatted(
                                         run.progressAge().toSeconds(),
                                         run.slot().map(SlotFigures::active).orElse(false) ? "waits" : "is gone"))
@@ -120,7 +122,8 @@ final class Silence {
         state.heartbeatObstacle(obstacle.orElse(""));
         if (obstacle.isPresent() && !refused) {
             LOG.warn(
-                    "Heartbeats cannot be written; rows flow, but the engine cannot measure its lag or detect a dead stream: slot={} {}",
+                    "Heartbeats cannot be written; capture continues, but the engine cannot measure its lag or detect a dead "
+                            + "stream: slot={} {}",
                     slot,
                     obstacle.get());
         } else if (obstacle.isEmpty() && refused) {

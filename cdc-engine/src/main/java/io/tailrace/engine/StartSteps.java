@@ -7,29 +7,28 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * How long each step of one start took, from the lease to the first message that came all the way. A takeover is as long as their
- * sum, so each is measured and none is guessed. Used by one thread.
+ * Measures each step of an engine's startup, from acquiring the lease to the first processed row or heartbeat. The sum
+ * is the duration of a takeover. Not thread-safe.
  */
 final class StartSteps {
 
-    /** The steps, in their order; each ends where the next begins. */
+    /** The startup steps, in order. */
     enum Step {
-        /** The source is read and judged. */
+        /** Reading and checking the source database. */
         PREFLIGHT,
-        /** Topics are made or verified. */
+        /** Creating or verifying the topics. */
         TOPICS,
-        /** Whoever still streams from the slot is ended. */
+        /** Terminating a backend that still streams from the slot. */
         SLOT,
-        /** The transactional id is taken over and what was open under it is ended. */
+        /** Fencing the previous producer and completing its open transaction. */
         FENCE,
-        /** The position is read to the end of its topic. */
+        /** Reading the last position from Kafka. */
         POSITION,
-        /** Source and position are judged together. */
+        /** Checking the source against the position. */
         JUDGE,
-        /** From the start of Debezium to the first heartbeat that came through. */
+        /** From the start of Debezium to the first row or heartbeat. */
         STREAM;
 
-        /** As a label. */
         String text() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -40,12 +39,12 @@ final class StartSteps {
     private final long began = System.nanoTime();
     private long last = began;
 
-    /** The first step begins now. */
+    /** Starts timing the first step. */
     StartSteps(EngineMetrics metrics) {
         this.metrics = metrics;
     }
 
-    /** A step has ended, the next one begins. */
+    /** Records the duration of a step and starts timing the next. */
     void done(Step step) {
         long now = System.nanoTime();
         Duration duration = Duration.ofNanos(now - last);
@@ -54,7 +53,7 @@ final class StartSteps {
         metrics.startStep(step, duration);
     }
 
-    /** All of it in milliseconds, for one line of the log. */
+    /** Formats all durations in milliseconds for a log line. */
     String text() {
         return took.entrySet().stream()
                 .map(step -> step.getKey().text() + "=" + step.getValue().toMillis())

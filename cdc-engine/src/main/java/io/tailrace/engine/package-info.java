@@ -1,9 +1,10 @@
 /**
- * The first step of a row: from the write-ahead log of its database into the raw topics, exactly once.
+ * Copies rows from PostgreSQL's write-ahead log (WAL) to the raw Kafka topics, exactly once. This is the first stage of
+ * the pipeline.
  *
- * <p>{@link io.tailrace.engine.CdcEngine} supervises: it waits for the lease of the source ({@code source}), and while it holds it
- * runs Debezium, from which it takes decoded changes ({@code log}), which are mapped to raw records ({@code capture}) and written in
- * Kafka transactions together with the position that they lead to ({@code publish}). What fails ends the run; the next one begins at the position in Kafka.
+ * <p>{@link io.tailrace.engine.CdcEngine} acquires the lease ({@code source}) and reads changes with Debezium ({@code
+ * log}). It maps them to raw records ({@code capture}) and commits them to Kafka together with the new position ({@code
+ * publish}). Any failure ends the run, and the next run resumes at the position in Kafka.
  */
 @NullMarked
 package io.tailrace.engine;

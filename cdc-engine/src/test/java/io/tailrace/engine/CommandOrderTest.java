@@ -10,7 +10,7 @@ import java.time.Clock;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Commands that are overdue at their commit reach the raw topic by run_at, from the log and from a recovery. */
+/** Tests that commands which are overdue at their commit are published in run_at order, by streaming and by a recovery. */
 @RealParts
 class CommandOrderTest {
 
@@ -19,7 +19,7 @@ class CommandOrderTest {
                 ('d', 'k', DEFAULT), ('c', 'k', now() - interval '1 minute'), ('a', 'k', now() - interval '3 minutes'),
                 ('e', 'k', DEFAULT), ('b', 'k', now() - interval '2 minutes')""";
 
-    /** As a delay of zero and then the default run_at leave them. */
+    /** A command with a delay of zero, followed by one with the default run_at. */
     private static final String FOR_NOW = """
             INSERT INTO tailrace.internal_command (command_name, ordering_key, run_at, created_at) VALUES
                 ('f', 'k', now() + interval '5 ms', now() + interval '6 ms'), ('g', 'k', now(), now() + interval '7 ms')""";

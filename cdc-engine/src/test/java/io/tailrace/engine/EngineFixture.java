@@ -38,7 +38,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** A migrated database and an engine on the shared servers; the test closes what it starts. */
+/** Runs an in-process engine against the shared test servers. The test must close it. */
 final class EngineFixture implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -79,7 +79,7 @@ final class EngineFixture implements AutoCloseable {
                 new CdcEngine(config, registry, clock, halts::incrementAndGet, BatchWatcher.NOBODY, shortestSilence);
     }
 
-    /** Tables, publication, slot and source row, as {@code tailrace db migrate} makes them. */
+    /** Creates tables, publication, slot and source row, like {@code tailrace db migrate}. */
     static void migrate(Stack stack) throws SQLException {
         migrate(stack, TableNames.DEFAULT);
     }
@@ -146,14 +146,13 @@ final class EngineFixture implements AutoCloseable {
         return this;
     }
 
-    /** One value from this test's database. */
+    /** Queries a single value from the test's database. */
     static String query(Stack stack, String sql) throws SQLException {
         try (Connection connection = stack.connect()) {
             return query(connection, sql);
         }
     }
 
-    /** One value from any database. */
     static String query(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(sql)) {
@@ -164,7 +163,7 @@ final class EngineFixture implements AutoCloseable {
         }
     }
 
-    /** Drops a slot once the server has noticed that its reader has gone, which may be a moment after the reader has. */
+    /** Returns SQL that drops a slot once it is inactive. The server may notice a disconnect with a delay. */
     static String dropSlot(String slot) {
         return """
                 DO $$ BEGIN
@@ -176,7 +175,6 @@ final class EngineFixture implements AutoCloseable {
                 END $$""".formatted(slot);
     }
 
-    /** The value of a gauge of the engine. */
     double gauge(String name) {
         return registry.get(EngineMetrics.PREFIX + name).gauge().value();
     }
@@ -185,7 +183,7 @@ final class EngineFixture implements AutoCloseable {
         await().atMost(PATIENCE).until(() -> engine.health().state() == state);
     }
 
-    /** The one record of a row. */
+    /** Waits for the record with the given row id. */
     ConsumerRecord<byte[], byte[]> record(String topic, String id) {
         return stack
                 .reader()

@@ -18,13 +18,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Ages are told by the clock of the database. */
 class EngineMetricsTest {
 
     private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
 
     @Test
-    void theDifferenceOfTheTwoClocksIsTakenOutOfEveryAge() {
+    void correctsAgesForClockSkew() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         Progress progress = new Progress(
                 Clock.fixed(NOW, ZoneOffset.UTC),

@@ -10,22 +10,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An engine in a JVM of its own: namespace, database, port of PostgreSQL, bootstrap servers, rows of a batch. It says each state that
- * it reaches.
+ * Runs an engine in a child JVM and prints each state change. Arguments: namespace, database, PostgreSQL port,
+ * bootstrap servers, batch size.
  */
 public final class EngineProcess {
 
-    /** What it prints when rows flow. */
+    /** The line printed when the engine is ready. */
     static final String READY = "engine is READY";
 
     private EngineProcess() {}
 
-    /** Starts one on the servers of a test. */
     static ChildJvm start(Stack stack) {
         return start(stack, "256m", EngineFixture.MAX_BATCH_SIZE);
     }
 
-    /** The same with so much heap and batches of so many rows. */
     static ChildJvm start(Stack stack, String heap, int maxBatchSize) {
         return ChildJvm.of(EngineProcess.class)
                 .heap(heap)

@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A primary that dies and a standby that is promoted, both real: the slot is there, and nothing is lost or doubled. */
+/** Tests that no row is lost or duplicated when the primary crashes and a standby with a synchronized slot is promoted. */
 @RealParts
 class FailoverTest {
 
     private static final String DATABASE = "app";
 
     @Test
-    void aPromotedStandbyIsReadOnFrom(Stack stack, @TempDir Path directory) throws Exception {
+    void resumesFromPromotedStandby(Stack stack, @TempDir Path directory) throws Exception {
         EmbeddedPostgres primary = EmbeddedPostgres.builder()
                 .dataDirectory(directory.resolve("primary"))
                 .start();
@@ -50,9 +50,9 @@ class FailoverTest {
             try (Connection connection = DriverManager.getConnection(primary.jdbcUrl())) {
                 Assumptions.assumeTrue(
                         Integer.parseInt(EngineFixture.query(connection, "SHOW server_version_num")) >= 170_000,
-                        "standbys keep slots from PostgreSQL 17 on");
-                // The physical slot of the standby, never the engine's own: what the standby has not got is not sent to
-                // Kafka.
+                        "slot synchronization requires PostgreSQL 17");
+                // Names the standby's physical slot, not the engine's slot, so rows reach Kafka only after the standby
+                // has them.
                 execute(
                         connection,
                         "SELECT pg_create_physical_replication_slot('standby_one', true)",
@@ -72,8 +72,7 @@ class FailoverTest {
                 awaitKept(standby);
                 stack.reader().awaitCount(100, EngineFixture.PATIENCE, fixture.topics.rawEvents());
 
-                // Dead in the middle of the writing; what it had not sent to the standby is forgotten, and was not sent
-                // to Kafka.
+                // Crash during the writes. Rows that did not reach the standby are lost, and were not published either.
                 primary.stopImmediate();
                 enough.set(true);
                 writer.join();
@@ -118,12 +117,12 @@ class FailoverTest {
                     Ownership.of(new Namespace(stack.namespace()), DATABASE));
             assertThat(EngineFixture.query(
                             connection, "SELECT failover FROM pg_replication_slots WHERE slot_type = 'logical'"))
-                    .as("the migration makes a failover slot")
+                    .as("the migration creates a failover slot")
                     .isEqualTo("t");
         }
     }
 
-    /** A copy of the primary, made while that is stopped, which follows it from then on. */
+    /** Starts a streaming standby from a cold copy of the primary. */
     private static EmbeddedPostgres standby(EmbeddedPostgres primary, Path data) throws IOException {
         primary.stop();
         copy(primary.dataDirectory(), data);
@@ -152,7 +151,7 @@ class FailoverTest {
 
     private static void awaitKept(EmbeddedPostgres standby) throws SQLException {
         try (Connection connection = DriverManager.getConnection(standby.jdbcUrl())) {
-            await().alias("the standby keeps the slot")
+            await().alias("the slot is synchronized to the standby")
                     .atMost(EngineFixture.PATIENCE.multipliedBy(2))
                     .until(() -> EngineFixture.query(
                                     connection,
@@ -166,11 +165,11 @@ class FailoverTest {
         try (Connection connection = DriverManager.getConnection(url)) {
             while (!enough.get()) {
                 execute(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b'), ('c.d')");
-                // It writes for as long as the standby takes its time; all of it has to be counted.
+                // Throttled, because the standby may be slow and every row must be verified.
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
             }
         } catch (SQLException gone) {
-            // The primary has died: that is the point.
+            // Expected when the primary crashes.
         }
     }
 

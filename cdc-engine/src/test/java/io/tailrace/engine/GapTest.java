@@ -32,7 +32,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Gaps that neither the slot nor the dates of the rows show. */
+/** Tests the detection and recovery of gaps that neither the slot nor the row timestamps reveal. */
 @RealParts
 class GapTest {
 
@@ -54,7 +54,7 @@ class GapTest {
 
     /** The position's record is new, and the last transaction that the engine read is five days old. */
     @Test
-    void theBacklogOfALaggingEngineIsRecovered(Stack stack) throws Exception {
+    void recoversBacklogOfLaggingEngine(Stack stack) throws Exception {
         TailraceConfig config = withAnExpiredRecord(stack);
         rewritePosition(config, last -> {
             assertThat(last.past().readUpToMs()).isPositive();
@@ -68,7 +68,7 @@ class GapTest {
     }
 
     @Test
-    void aPublicationThatWasChangedAndChangedBackIsRefused(Stack stack) throws Exception {
+    void refusesPublicationThatWasAlteredAndReverted(Stack stack) throws Exception {
         TailraceConfig config = withAnExpiredRecord(stack);
         String alter = "ALTER PUBLICATION " + config.publication();
         stack.execute(
@@ -114,7 +114,7 @@ class GapTest {
 
     @Tag("ci")
     @Test
-    void eventsThatShareAnIdAreCountedWithoutTheExpiredOne(Stack stack) throws Exception {
+    void recoversEventThatSharesIdWithExpiredRecord(Stack stack) throws Exception {
         TailraceConfig config = withAnExpiredRecord(stack);
         String twin =
                 "INSERT INTO tailrace.outbox (id, event_name, ordering_key, occurred_at) SELECT id, '%s', 'k', %s FROM tailrace.outbox WHERE event_name = 'a.published'";
@@ -135,7 +135,7 @@ class GapTest {
 
     @Tag("ci")
     @Test
-    void aTransactionThatWasOpenForDaysIsRecovered(Stack stack) throws Exception {
+    void recoversTransactionOpenForDays(Stack stack) throws Exception {
         TailraceConfig config = withAnExpiredRecord(stack);
         Duration days = Duration.ofDays(3);
         try (Connection open = stack.connect()) {
@@ -156,7 +156,7 @@ class GapTest {
     }
 
     @Test
-    void messagesSurviveARefusalForThePublication(Stack stack) throws Exception {
+    void keepsMessagesAfterPublicationRefusal(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {

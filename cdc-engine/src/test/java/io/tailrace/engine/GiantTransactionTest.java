@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One transaction of PostgreSQL that takes many of Kafka, with a kill in the middle: the server spills it to its disk and sends it once
- * it has committed, Debezium keeps no more of it than its queue holds, and the position names the last row that is in Kafka.
+ * Tests that a PostgreSQL transaction spanning many Kafka transactions is captured exactly once despite a kill. The
+ * server spills it to disk, the engine buffers no more than its queue, and the position names the last published row.
  */
 @RealParts
 class GiantTransactionTest {
@@ -27,20 +27,19 @@ class GiantTransactionTest {
     private static final int KEYS = 50;
 
     @Test
-    void aTransactionOfManyBatchesIsCapturedOnceThroughAKill(Stack stack) throws Exception {
+    void capturesMultiBatchTransactionOnceDespiteKill(Stack stack) throws Exception {
         captured(stack, 30_000, 500, "128m", Duration.ofSeconds(120));
     }
 
-    /** {@code mvn -Plong}: nobody waits for it on every change. */
     @Tag("long")
     @Test
-    void halfAMillionRowsOfOneTransactionFitIntoHalfAGigabyte(Stack stack) throws Exception {
+    void capturesHalfMillionRowTransactionIn512MbHeap(Stack stack) throws Exception {
         captured(stack, 500_000, EngineFixture.MAX_BATCH_SIZE, "512m", Duration.ofSeconds(600));
     }
 
-    /** A second stream could not begin while the server is busy with a large transaction of the first. */
+    /** A second stream could not start while the server decodes a large transaction for the first. */
     @Test
-    void aRunStreamsOnce(Stack stack) throws Exception {
+    void opensOneReplicationStreamPerRun(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         for (int run = 1; run <= 2; run++) {
             try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -56,10 +55,10 @@ class GiantTransactionTest {
         }
     }
 
-    /** The server goes through such a transaction for many seconds, sends nothing of it, and lets go of no connection meanwhile. */
+    /** The server decodes such a transaction for many seconds, during which it sends nothing and releases no connection. */
     @Tag("long")
     @Test
-    void anEngineThatIsRestartedBeforeABulkJobOnAnotherTableGetsGoing(Stack stack) throws Exception {
+    void resumesBeforeBulkTransactionOnOtherTable(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("CREATE TABLE bulk (n int)");
         try (Connection job = stack.connect();
@@ -67,7 +66,8 @@ class GiantTransactionTest {
             job.setAutoCommit(false);
             statement.execute("INSERT INTO bulk SELECT generate_series(1, "
                     + Integer.getInteger("tailrace.bulk", 3_000_000) + ")");
-            // The last that is in Kafka commits just before the job does: its commit is what a search would stop at.
+            // The last published row commits just before the job, so Debezium's resume search would stop at that
+            // commit.
             try (EngineFixture first = new EngineFixture(stack).started()) {
                 stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('before.it')");
                 stack.reader().awaitCount(1, EngineFixture.PATIENCE, first.topics.rawEvents());
@@ -81,7 +81,7 @@ class GiantTransactionTest {
                             .get(EngineMetrics.PREFIX + "rebuilds")
                             .counter()
                             .count())
-                    .as("in its first run")
+                    .as("restarts of the stream")
                     .isZero();
         }
     }
@@ -105,7 +105,7 @@ class GiantTransactionTest {
                 assertThat(atTheKill).as("killed in the middle").isBetween(1, rows - 1);
                 try (ChildJvm second = EngineProcess.start(stack, heap, maxBatchSize)) {
                     witness.readUntil(tally::add, () -> tally.seen.cardinality() == rows, patience);
-                    // What would come twice comes before this.
+                    // Any duplicates would arrive before this row.
                     stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('the.end')");
                     witness.readUntil(tally::add, () -> tally.ended, patience);
                     assertThat(second.output()).noneMatch(line -> line.contains("OutOfMemory"));
@@ -118,13 +118,13 @@ class GiantTransactionTest {
             }
         }
         assertThat(tally.seen.cardinality()).isEqualTo(rows);
-        assertThat(tally.read).as("none twice").isEqualTo(rows);
+        assertThat(tally.read).as("records including duplicates").isEqualTo(rows);
         assertThat(tally.disorder).as("out of order within their keys").isZero();
-        // One before the kill and one after it; what is a backlog by then may come in one.
-        assertThat(tally.transactions()).as("transactions of Kafka").isGreaterThanOrEqualTo(2);
+        // At least one before the kill and one after it, which may hold the whole backlog.
+        assertThat(tally.transactions()).as("Kafka transactions").isGreaterThanOrEqualTo(2);
     }
 
-    /** What was read, row by row. */
+    /** Counts records, duplicates, ordering violations and Kafka transactions. */
     private static final class Tally {
 
         private final BitSet seen = new BitSet();
@@ -146,7 +146,7 @@ class GiantTransactionTest {
             seen.set(n);
             read++;
             Long offset = lastOfPartition.put(record.partition(), record.offset());
-            // What ends a transaction takes an offset.
+            // A transaction marker occupies one offset.
             if (offset == null || record.offset() > offset + 1) {
                 transactions.merge(record.partition(), 1, Integer::sum);
             }

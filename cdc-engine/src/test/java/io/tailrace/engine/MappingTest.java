@@ -23,7 +23,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a row says is what its raw record says, byte for byte, for rows of every kind. */
+/** Tests that rows of every kind are mapped to raw records byte for byte. */
 @RealParts
 class MappingTest {
 
@@ -31,7 +31,7 @@ class MappingTest {
     private static final String HUGE = "x".repeat(1_100_000);
 
     @Test
-    void everyColumnOfAnEventBecomesItsHeader(Stack stack) throws Exception {
+    void mapsEveryEventColumnToHeader(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             String id = UUID.randomUUID().toString();
@@ -75,7 +75,7 @@ class MappingTest {
     }
 
     @Test
-    void aPayloadComesOutAsItWentIn(Stack stack) throws Exception {
+    void preservesPayloadBytes(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         List<@Nullable String> payloads = new ArrayList<>();
         payloads.add(null);
@@ -115,7 +115,7 @@ class MappingTest {
     }
 
     @Test
-    void binaryPayloadsNamesAndInstantsOfEveryKind(Stack stack) throws Exception {
+    void mapsBinaryPayloadsUnusualNamesAndExtremeTimestamps(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         byte[] bytes = new byte[256];
         for (int i = 0; i < bytes.length; i++) {
@@ -138,7 +138,7 @@ class MappingTest {
             assertThat(record.value()).isEqualTo(bytes);
             assertThat(header(record, "content-type")).isEqualTo("application/octet-stream");
             assertThat(header(record, "ce_type"))
-                    .as("names are the router's to judge")
+                    .as("names are validated by the router")
                     .isEqualTo("A/$1 😀");
             Map<String, String> ids = new LinkedHashMap<>();
             for (Map.Entry<String, String> runAt : runAts.entrySet()) {
@@ -159,12 +159,12 @@ class MappingTest {
     }
 
     @Test
-    void whatCannotBeMappedStillGoesOutWithItsReason(Stack stack) throws Exception {
+    void publishesRowWithInvalidHeadersAsMalformed(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         Map<String, String> problems = new LinkedHashMap<>();
         problems.put("[]", "headers are not a JSON object");
-        problems.put("{\"good\":\"g\",\"n\":1}", "header 'n' is not a text");
-        problems.put("{\"good\":\"g\",\"o\":{\"x\":[1]},\"n\":null}", "header 'o' is not a text");
+        problems.put("{\"good\":\"g\",\"n\":1}", "header 'n' is not a string");
+        problems.put("{\"good\":\"g\",\"o\":{\"x\":[1]},\"n\":null}", "header 'o' is not a string");
         problems.put("{\"CE_id\":\"forged\",\"good\":\"g\"}", "header name 'CE_id' is reserved");
         problems.put("{\"Tailrace-turn\":\"9\",\"good\":\"g\"}", "header name 'Tailrace-turn' is reserved");
         problems.put("{\"good\":\"g\",\"good\":\"h\"}", "header 'good' is given twice");
@@ -196,12 +196,12 @@ class MappingTest {
     }
 
     @Test
-    void aRowTooLargeForKafkaGoesOutWithoutItsPayload(Stack stack) throws Exception {
+    void omitsPayloadOfOversizedRow(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect()) {
             List<String> omitted = new ArrayList<>();
-            // The payload alone would fit into the first of them.
+            // The smallest of these payloads would fit without the headers.
             for (int bytes : new int[] {MAX_BYTES - 100, MAX_BYTES - 1, MAX_BYTES, MAX_BYTES + 1, 20_000_000}) {
                 omitted.add(insertPayload(connection, ofBytes(bytes)));
             }
@@ -238,7 +238,7 @@ class MappingTest {
     }
 
     @Test
-    void theLastByteDecidesWhetherARowGoesOutWhole(Stack stack) throws Exception {
+    void appliesSizeLimitToExactByte(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect()) {
@@ -256,7 +256,7 @@ class MappingTest {
     }
 
     @Test
-    void anActOnACommandFollowsItsInsert(Stack stack) throws Exception {
+    void publishesControlMessagesAfterCommandInsert(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect()) {
@@ -291,7 +291,6 @@ class MappingTest {
         }
     }
 
-    /** A JSON text of so many bytes. */
     private static String ofBytes(int bytes) {
         return '"' + "x".repeat(bytes - 2) + '"';
     }

@@ -7,12 +7,12 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import org.junit.jupiter.api.Test;
 
-/** What waits is not held in the heap. */
+/** Tests that the engine does not load a backlog into the heap. */
 @RealParts
 class MemoryTest {
 
     @Test
-    void aBacklogOfLargeRowsFitsIntoHalfAGigabyte(Stack stack) throws Exception {
+    void capturesBacklogOfLargeRowsIn512MbHeap(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name, payload)"
                 + " SELECT 'large.row', to_json(repeat(md5(n::text), 28000)) FROM generate_series(1, 300) n");

@@ -30,7 +30,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.junit.jupiter.api.Test;
 
-/** An event that is a message becomes what the same event would have become as a row, and nothing that is written by hand stops it. */
+/**
+ * Tests that events written as WAL messages produce the same records as outbox rows, and that malformed messages do not
+ * stall the engine.
+ */
 @RealParts
 class MessageModeTest {
 
@@ -48,7 +51,7 @@ class MessageModeTest {
             TailraceClient.builder().outboxMode(OutboxMode.MESSAGE).build();
 
     @Test
-    void rowsAndMessagesMakeTheSameRecords(Stack stack) throws Exception {
+    void rowsAndMessagesProduceIdenticalRecords(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         List<Event> events = events();
         try (EngineFixture fixture = messageMode(stack);
@@ -81,7 +84,7 @@ class MessageModeTest {
     }
 
     @Test
-    void whatIsRolledBackWasNeverSent(Stack stack) throws Exception {
+    void doesNotPublishRolledBackMessages(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = messageMode(stack);
                 Connection connection = stack.connect();
@@ -94,7 +97,7 @@ class MessageModeTest {
             emit(connection, "k", "\"never\"");
             connection.rollback(savepoint);
             emit(connection, "k", "2");
-            // Of both kinds in turn, each at the place where it was written.
+            // Interleaved rows and messages keep their write order.
             stack.execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('a.b', 'k', '0')");
             savepoint = connection.setSavepoint();
             ROWS.outbox().publish(connection, Event.of("a.b").key("k").json("3"));
@@ -119,7 +122,7 @@ class MessageModeTest {
     }
 
     @Test
-    void oddPayloadsComeOutToTheByte(Stack stack) throws Exception {
+    void preservesUnusualPayloads(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         List<String> payloads = List.of(
                 "null",
@@ -161,7 +164,7 @@ class MessageModeTest {
     }
 
     @Test
-    void whatIsWrittenByHandIsADeadLetterAndNeverAStall(Stack stack) throws Exception {
+    void malformedMessagesBecomeDeadLettersWithoutStalling(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String id = "0198c0de-0000-7000-8000-000000000001";
         Map<String, String> contents = new LinkedHashMap<>();
@@ -175,8 +178,8 @@ class MessageModeTest {
         contents.put("v1 99999;tailrace", "the message cannot be read: it names no schema");
         contents.put("v1 8;tailrace", "the message cannot be read: it lists 1 lengths");
         contents.put("v1 8" + ",1".repeat(80), "the message cannot be read: it lists more than 64 lengths");
-        contents.put(content(id, "a.b") + "more", "the message cannot be read: its lengths make ");
-        contents.put(content("no-id", "a.b"), "id is no UUID");
+        contents.put(content(id, "a.b") + "more", "the message cannot be read: its lengths add up to ");
+        contents.put(content("no-id", "a.b"), "id is not a lower-case UUID");
         contents.put(content(id, "-"), "event_name is missing");
         try (EngineFixture fixture = messageMode(stack);
                 Connection connection = stack.connect()) {
@@ -212,21 +215,21 @@ class MessageModeTest {
                     .doesNotHaveDuplicates();
             assertThat(records.stream()
                             .filter(record -> header(record, "tailrace-reason").equals("null")))
-                    .as("the last one, which is in order")
+                    .as("only the last message is valid")
                     .hasSize(1);
             assertThat(records.stream().map(record -> TopicReader.text(record.value())))
-                    .as("what cannot be read is shown as it is")
+                    .as("an unreadable message becomes the payload")
                     .contains("{\"id\": 1}", "v1 8;tailrace");
             fixture.awaitState(Health.State.READY);
         }
     }
 
     @Test
-    void aMessageTooLargeIsRefusedAtTheDoorOrGoesOutWithoutItsPayload(Stack stack) throws Exception {
+    void oversizedMessageIsRejectedByEmitOrLosesPayload(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = messageMode(stack);
                 Connection connection = stack.connect()) {
-            // The largest one that the function lets through still fits a topic of 1 MiB.
+            // The largest message that emit accepts still fits a 1 MiB topic.
             String key = "😀".repeat(512);
             Event event =
                     Event.of("a.b").key(key).header("h", "x".repeat(16_000)).standingAlone();
@@ -241,7 +244,7 @@ class MessageModeTest {
         }
         try (EngineFixture fixture = messageMode(stack);
                 Connection connection = stack.connect()) {
-            // As before the first start of an engine.
+            // Simulates a database on which no engine has started yet.
             fixture.awaitState(Health.State.READY);
             stack.execute("UPDATE tailrace.source SET max_record_bytes = NULL");
             UUID large = NAMELESS.outbox()
@@ -258,7 +261,7 @@ class MessageModeTest {
     }
 
     @Test
-    void allIntegersAreVersions(Stack stack) throws Exception {
+    void acceptsAnyIntegerAsEventVersion(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = messageMode(stack)) {
             for (int version : new int[] {Integer.MIN_VALUE, 0, Integer.MAX_VALUE}) {
@@ -272,7 +275,7 @@ class MessageModeTest {
     }
 
     @Test
-    void anEngineHearsTheMessagesOfItsOwnSchemaOnly(Stack stack) throws Exception {
+    void ignoresMessagesOfOtherSchemas(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TableNames other = new TableNames("Schéma \"ß\" 'q' \\", "outbox", "internal_command");
         try (Connection connection = stack.connect()) {
@@ -297,7 +300,7 @@ class MessageModeTest {
     }
 
     @Test
-    void inTableModeMessagesAreCarriedToo(Stack stack) throws Exception {
+    void publishesMessagesInTableMode(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect()) {
@@ -350,7 +353,7 @@ class MessageModeTest {
         return headers;
     }
 
-    /** A message of this id and name, {@code -} for none, written by hand. */
+    /** Builds the content of a message; the name {@code -} means null. */
     private static String content(String id, String name) {
         boolean named = !name.equals("-");
         return "v1 8," + id.length() + "," + (named ? name.length() : "-") + ",-".repeat(12) + ";tailrace" + id

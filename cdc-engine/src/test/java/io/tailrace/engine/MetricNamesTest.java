@@ -11,13 +11,13 @@ import java.time.Clock;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The engine's metrics and the table in the reference, name by name. */
+/** Tests that the metrics reference lists exactly the engine's metrics. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_engine_[a-z_]+";
 
     @Test
-    void theReferenceListsEveryMetric() throws Exception {
+    void referenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         var unused = new EngineMetrics(
                 registry,

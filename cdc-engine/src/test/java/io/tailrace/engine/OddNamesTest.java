@@ -13,19 +13,19 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
-/** Schema and tables may have any name that PostgreSQL takes: nothing on the way takes one for a pattern, a list or an end of a text. */
+/** Tests capture from schemas and tables whose names contain quotes, commas and pattern characters. */
 @RealParts
 class OddNamesTest {
 
     private static final TableNames ODD =
             new TableNames("Größe \"q\" 1%_\\d.*", "Out.Box, it's $1 [é]", "Befehl \"\\\" 😀 (a|b)?");
 
-    /** Names that the odd ones would match, were one of them read as a pattern. */
+    /** Names that would match if the special names were treated as patterns. */
     private static final TableNames DECOYS =
             new TableNames("Größe \"q\" 1xx\\d.*", "OutxBox, it's $1 e", "Befehl \"\\\" 😀 a");
 
     @Test
-    void rowsAndActsComeOutOfTablesOfAnyName(Stack stack) throws Exception {
+    void capturesFromTablesWithSpecialCharactersInNames(Stack stack) throws Exception {
         EngineFixture.migrate(stack, ODD);
         String outbox = ODD.qualified(ODD.outbox());
         String commands = ODD.qualified(ODD.internalCommand());

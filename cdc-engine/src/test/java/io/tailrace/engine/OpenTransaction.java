@@ -11,12 +11,12 @@ import java.time.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A transaction of an application that is open while a recovery makes its slot. */
+/** Runs a recovery while an application transaction is open. */
 final class OpenTransaction {
 
     private OpenTransaction() {}
 
-    /** The new slot waits for it by a lock, longer than the database lets its sessions wait. */
+    /** Slot creation has to wait for the transaction for longer than the database's {@code lock_timeout}. */
     static Report recoverBeside(Stack stack, TailraceConfig config, Order order) throws SQLException {
         stack.execute("ALTER DATABASE %s SET lock_timeout = '10ms'".formatted(stack.database()));
         try (Connection other = stack.connect();

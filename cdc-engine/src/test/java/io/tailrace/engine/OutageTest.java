@@ -18,12 +18,12 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
-/** What is rolled back is not sent, outages are waited out, and a role needs little. */
+/** Tests the engine with rollbacks, server restarts and a role with minimal privileges. */
 @RealParts
 class OutageTest {
 
     @Test
-    void whatIsRolledBackEmitsNothing(Stack stack) throws Exception {
+    void doesNotPublishRolledBackRows(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect();
@@ -45,7 +45,7 @@ class OutageTest {
     }
 
     @Test
-    void postgresAndTheBrokerMayRestart(Stack stack) throws Exception {
+    void survivesPostgresAndBrokerRestarts(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('before.all')");
@@ -64,13 +64,13 @@ class OutageTest {
             assertThat(types(stack.reader().awaitCount(4, EngineFixture.PATIENCE, fixture.topics.rawEvents())))
                     .containsExactlyInAnyOrder("before.all", "after.postgres", "without.broker", "after.broker");
             fixture.awaitState(Health.State.READY);
-            // The connection that watches the slot broke as well.
+            // The slot monitor must reconnect too.
             await().atMost(EngineFixture.PATIENCE).until(() -> fixture.gauge("slot.active") == 1);
         }
     }
 
     @Test
-    void aRoleThatMayHardlyDoAnythingSuffices(Stack stack) throws Exception {
+    void runsWithMinimalPrivileges(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String role = stack.namespace() + "_engine";
         stack.execute(

@@ -15,15 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A recovery that is killed where it may hurt, with SIGKILL, and run again: while it reads the raw topics, and while it publishes. Its heap
- * does not grow with the rows: the ids of two million would not fit into what it is given.
+ * Tests that a recovery can be repeated after SIGKILL, both while it reads the raw topics and while it publishes. The
+ * heap is too small for two million ids, which shows that memory use does not grow with the rows.
  */
 @RealParts
 class RecoveryKillTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(600);
 
-    /** Rows of one INSERT. */
     private static final int FILL = 100_000;
 
     private static final String READING = "reading ";
@@ -31,25 +30,25 @@ class RecoveryKillTest {
     private static final String HOLD = "the raw topics hold ";
     private static final String PUBLISHED = "published ";
 
-    /** By the row's number: how often it was read. */
+    /** How often each row was read, indexed by row number. */
     private byte[] counts = {};
 
     private boolean ended;
 
     @Test
     @Tag("ci")
-    void killedWhileItReadsAndWhileItPublishesItNeitherLosesNorDoubles(Stack stack) throws Exception {
+    void killedRecoveryNeitherLosesNorDuplicatesRows(Stack stack) throws Exception {
         recovered(stack, 20_000, 7_000, "64m");
     }
 
-    /** {@code mvn -Plong}; {@code -Dtailrace.rows=} takes others. */
+    /** Set the row count with {@code -Dtailrace.rows}. */
     @Tag("long")
     @Test
-    void theSameWithMillionsOfRows(Stack stack) throws Exception {
+    void killedRecoveryHandlesMillionsOfRows(Stack stack) throws Exception {
         recovered(stack, Integer.getInteger("tailrace.rows", 2_000_000), 60_000, "128m");
     }
 
-    /** @param lacking of the rows, committed while there is no slot; the first tenth of them has an id that was there before */
+    /** @param lacking rows committed while the slot is missing; the first tenth of them reuse existing ids */
     private void recovered(Stack stack, int rows, int lacking, String heap) throws Exception {
         int captured = rows - lacking;
         int twins = lacking / 10;
@@ -60,7 +59,7 @@ class RecoveryKillTest {
         stack.execute(
                 EngineFixture.dropSlot("tailrace_%s_%s".formatted(stack.namespace(), stack.database())),
                 insert(0, lacking - 1, "CASE WHEN n < %d THEN n * 7 ELSE %d + n END".formatted(twins, captured)));
-        // In the topics and no longer in the table: no reason to publish anything.
+        // A record whose row was deleted must not cause anything to be published.
         stack.execute("DELETE FROM tailrace.outbox WHERE id = " + id(Integer.toString(captured - 1)));
         System.out.printf("%d rows captured, %d lacking: %d ms%n", captured, lacking, millisSince(began));
 
@@ -76,7 +75,7 @@ class RecoveryKillTest {
         int missing = 0;
         int doubled = 0;
         for (int n = 0; n < counts.length; n++) {
-            // The numbers of the twins' second rows were never given out.
+            // Rows that reuse an id leave their own numbers unused.
             int wanted = n % 7 == 0 && n / 7 < twins ? 2 : n >= captured && n < captured + twins ? 0 : 1;
             missing += Math.max(0, wanted - counts[n]);
             doubled += Math.max(0, counts[n] - wanted);
@@ -84,7 +83,7 @@ class RecoveryKillTest {
         System.out.printf("%d rows: %d missing, %d doubled%n", rows + 1, missing, doubled);
         assertThat(missing).as("missing").isZero();
         assertThat(doubled).as("doubled").isZero();
-        assertThat(published).as("by the last run").isBetween(1, lacking - 1);
+        assertThat(published).as("rows published by the last recovery").isBetween(1, lacking - 1);
         assertThat(EngineFixture.query(stack, "SELECT count(*) FROM tailrace.outbox WHERE event_name = 'a.row'"))
                 .isEqualTo(Integer.toString(rows));
     }
@@ -113,13 +112,13 @@ class RecoveryKillTest {
         }
     }
 
-    /** How many rows the last run has published. */
+    /** Returns the number of published rows. */
     private static int runToTheEnd(Stack stack, String heap) {
         long began = System.nanoTime();
         try (ChildJvm recovery = RecoveryProcess.start(stack, heap)) {
             String said = recovery.awaitLine(RecoveryProcess.DONE, PATIENCE);
             assertThat(recovery.awaitExit(Duration.ofSeconds(30))).isZero();
-            System.out.printf("run to the end in %d ms, %s; it said: %s%n", millisSince(began), said, words(recovery));
+            System.out.printf("completed in %d ms, %s; output: %s%n", millisSince(began), said, words(recovery));
             return (int) told(said, RecoveryProcess.DONE);
         }
     }
@@ -144,7 +143,7 @@ class RecoveryKillTest {
         }
     }
 
-    /** An engine runs, one more row passes, and what would come twice or late has come before it. */
+    /** Starts an engine and counts all records up to a marker row, which follows any duplicate or late record. */
     private void count(Stack stack) throws SQLException {
         try (ChildJvm engine = EngineProcess.start(stack);
                 Witness witness = new Witness(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
@@ -153,7 +152,7 @@ class RecoveryKillTest {
             witness.readUntil(this::add, () -> ended, PATIENCE);
             witness.readToEnd(this::add);
         }
-        assertThat(ended).as("an engine took one more row").isTrue();
+        assertThat(ended).as("the engine published the marker row").isTrue();
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {
@@ -164,7 +163,7 @@ class RecoveryKillTest {
         counts[Integer.parseInt(EngineFixture.header(record, "ce_id").substring(24), 16)]++;
     }
 
-    /** Rows of an age that says nothing of when they were captured. */
+    /** The rows' timestamps are unrelated to their capture time. */
     private static String insert(int first, int last, String number) {
         return """
                 INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, occurred_at)
@@ -177,7 +176,7 @@ class RecoveryKillTest {
         return "('00000000-0000-7000-8000-' || lpad(to_hex(" + number + "), 12, '0'))::uuid";
     }
 
-    /** The number that such a line tells; -1 when it is another line. */
+    /** Parses the number after a prefix; returns -1 if the line lacks the prefix. */
     private static long told(String line, String begin) {
         return line.startsWith(begin)
                 ? Long.parseLong(line.substring(begin.length())

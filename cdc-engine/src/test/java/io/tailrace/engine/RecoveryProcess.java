@@ -13,17 +13,16 @@ import java.time.Clock;
 import java.util.Optional;
 
 /**
- * What {@code engine recover --from-table} does, in a JVM of its own, to be killed: namespace, database, port of PostgreSQL, bootstrap servers. It
- * says what the operator would hear, and at the end what it has done.
+ * Runs {@code engine recover --from-table} in a child JVM that a test can kill, and prints its progress and result.
+ * Arguments: namespace, database, PostgreSQL port, bootstrap servers.
  */
 public final class RecoveryProcess {
 
-    /** What the line begins with that it prints at the end. */
+    /** Prefix of the result line. */
     static final String DONE = "recovered: ";
 
     private RecoveryProcess() {}
 
-    /** Starts one on the servers of a test. */
     static ChildJvm start(Stack stack, String heap) {
         return ChildJvm.of(RecoveryProcess.class)
                 .heap(heap)
@@ -35,7 +34,6 @@ public final class RecoveryProcess {
                 .start();
     }
 
-    /** Runs to the end, or until it is killed. */
     public static void main(String[] arguments) throws SQLException {
         Report report = new EngineOperations(
                         EngineFixture.config(arguments[0], arguments[1], Integer.parseInt(arguments[2]), arguments[3]))

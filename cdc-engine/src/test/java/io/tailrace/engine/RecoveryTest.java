@@ -1,10 +1,10 @@
 package io.tailrace.engine;
 
+import static io.tailrace.engine.EngineFixture.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.recover.Order;
 import io.tailrace.engine.recover.Order.Way;
 import io.tailrace.engine.recover.Report;
@@ -16,7 +16,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,17 +28,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The way out of each refusal: afterwards an engine starts, and every row of the tables is in the raw topics as often as in the table. */
+/** Tests that after each kind of recovery an engine starts and the raw topics hold every row exactly once. */
 @RealParts
 class RecoveryTest {
 
-    /** The same row, written before the gap and in it. */
+    /** Inserted once before the gap and once during it. */
     private static final String RICH_ROW = """
             INSERT INTO tailrace.outbox (event_name, event_version, ordering_key, payload, headers, tenant_id, user_roles, traceparent)
             VALUES ('sales.order-placed', 2, 'k%s', '{"n": 1e3, "n": "ü"}', '{"colour": "blue"}', 't', 'a,b', '00-x')""";
 
     @Test
-    void whatWasCommittedWithoutASlotIsPublishedFromTheTables(Stack stack) throws Exception {
+    void publishesRowsCommittedWhileSlotWasMissing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute(
@@ -62,7 +61,7 @@ class RecoveryTest {
 
         Report dry = recover(stack, order(Way.FROM_TABLE, true));
         assertThat(dry.compared().orElseThrow().events().lacking()).isEqualTo(504);
-        assertThat(slots(stack)).as("a dry run makes no slot").isZero();
+        assertThat(slots(stack)).as("a dry run creates no slot").isZero();
 
         Report report = OpenTransaction.recoverBeside(stack, config(stack), order(Way.FROM_TABLE, false));
 
@@ -73,7 +72,7 @@ class RecoveryTest {
         assertThat(report.epoch()).isEqualTo(1);
         assertEverythingIsThereOnce(stack);
         assertThat(named(stack, "raw.events", "a.twice"))
-                .as("of rows with one id the one that was lacking")
+                .as("only the missing one of two rows with the same id is added")
                 .extracting(record -> TopicReader.text(record.value()))
                 .containsExactly("1", "2");
         List<ConsumerRecord<byte[], byte[]>> rich = named(stack, "raw.events", "sales.order-placed");
@@ -99,13 +98,13 @@ class RecoveryTest {
                         "\"toLsn\":\"" + report.gapTo() + "\"",
                         "\"publishedEvents\":504",
                         "\"note\":\"INC-1\"");
-        // Again changes nothing: it is all there.
+        // A second recovery finds nothing missing.
         assertThat(recover(stack, order(Way.FROM_TABLE, false)).publishedEvents())
                 .isZero();
     }
 
     @Test
-    void actsOnCommandsThatOnlyTheLogHeldAreToldFromTheRows(Stack stack) throws Exception {
+    void derivesLostControlMessagesFromRows(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String dead = "00000000-0000-7000-8000-00000000000d";
         String moved = "00000000-0000-7000-8000-00000000000a";
@@ -155,7 +154,7 @@ class RecoveryTest {
     }
 
     @Test
-    void killedHalfWayAndRunAgainItNeitherLosesNorDoubles(Stack stack) throws Exception {
+    void interruptedRecoveryNeitherLosesNorDuplicatesRows(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
@@ -165,10 +164,8 @@ class RecoveryTest {
                 EngineFixture.dropSlot(slot(stack)),
                 "INSERT INTO tailrace.outbox (event_name) SELECT 'a.gap' FROM generate_series(1, 5000)");
 
-        List<String> heard = new ArrayList<>();
         assertThatThrownBy(() -> new EngineOperations(config(stack))
                         .recover(order(Way.FROM_TABLE, false), Clock.systemUTC(), line -> {
-                            heard.add(line);
                             if (line.startsWith("published")) {
                                 throw new IllegalStateException("killed");
                             }
@@ -189,7 +186,7 @@ class RecoveryTest {
     }
 
     @Test
-    void aPositionThatIsLostIsMadeAnewFromTheTopics(Stack stack) throws Exception {
+    void recoversFromLostPosition(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
@@ -201,13 +198,13 @@ class RecoveryTest {
         Report report = recover(stack, order(Way.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(1);
-        // Nobody can tell whether one of the topics was made anew.
+        // Without a position, a recreated topic cannot be ruled out.
         assertThat(report.epoch()).isEqualTo(2);
         assertEverythingIsThereOnce(stack);
     }
 
     @Test
-    void rowsThatAreOlderThanTheSlotArePublished(Stack stack) throws Exception {
+    void publishesRowsOlderThanSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute(EngineFixture.dropSlot(slot(stack)), "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
         assertThat(recover(stack, order(Way.FROM_TABLE, false)).publishedEvents())
@@ -215,9 +212,9 @@ class RecoveryTest {
         assertEverythingIsThereOnce(stack);
     }
 
-    /** Retention has emptied a partition, as it does with few keys, so that the topic alone cannot tell what it has had. */
+    /** Retention has emptied a partition, as happens with few keys, so the topic's history is unknown. */
     @Test
-    void aTransactionThatWasOpenWhenThePositionWasWrittenIsPublished(Stack stack) throws Exception {
+    void publishesTransactionThatWasOpenAtLastPosition(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String rawEvents = stack.namespace() + ".raw.events";
         try (Connection late = stack.connect()) {
@@ -239,7 +236,7 @@ class RecoveryTest {
             stack.execute(EngineFixture.dropSlot(slot(stack)));
             late.commit();
             try (Admin admin = stack.admin()) {
-                // Not the other one's, whose row is young enough to be taken for one that was never there.
+                // Keeps the other record: its row is recent and would count as missing.
                 long upTo = forgotten.partition() == before.partition() ? before.offset() : forgotten.offset() + 1;
                 admin.deleteRecords(Map.of(
                                 new TopicPartition(rawEvents, forgotten.partition()),
@@ -262,7 +259,7 @@ class RecoveryTest {
     }
 
     @Test
-    void aRawTopicThatWasDeletedIsRefusedAndBeginsALaterEpoch(Stack stack) throws Exception {
+    void recreatedRawTopicIsRefusedAndRecoveryRaisesEpoch(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String rawEvents = stack.namespace() + ".raw.events";
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -275,7 +272,7 @@ class RecoveryTest {
         try (EngineFixture fixture = new EngineFixture(stack)) {
             assertThatThrownBy(fixture::started)
                     .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("Topic " + rawEvents + " was deleted and made again");
+                    .hasMessageContaining("Topic " + rawEvents + " was deleted and recreated");
         }
 
         Report report = recover(stack, order(Way.FROM_TABLE, false));
@@ -290,7 +287,7 @@ class RecoveryTest {
     }
 
     @Test
-    void aGapThatIsAcceptedIsNotedAndNothingIsPublished(Stack stack) throws Exception {
+    void acceptGapWritesAuditRecordAndPublishesNothing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
@@ -316,7 +313,7 @@ class RecoveryTest {
     }
 
     @Test
-    void anEngineThatRunsIsNamedAndLeftAlone(Stack stack) throws Exception {
+    void refusesRecoveryWhileEngineRuns(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             assertThatThrownBy(() -> recover(stack, order(Way.FROM_TABLE, false)))
@@ -341,12 +338,7 @@ class RecoveryTest {
         return new EngineOperations(config(stack)).recover(order, Clock.systemUTC(), line -> {});
     }
 
-    private static TailraceConfig config(Stack stack) {
-        return EngineFixture.config(
-                stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
-    }
-
-    /** After an engine has started and taken one more row. */
+    /** Starts an engine, waits for one more row and compares the topics with the tables. */
     private static void assertEverythingIsThereOnce(Stack stack) throws Exception {
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.last')");
@@ -380,7 +372,7 @@ class RecoveryTest {
                 .toList();
     }
 
-    /** What two rows that were written alike must have in common. */
+    /** The headers that must be equal for two rows with the same content. */
     private static Map<String, @Nullable String> same(ConsumerRecord<byte[], byte[]> record) {
         Map<String, @Nullable String> headers = new HashMap<>(TopicReader.headers(record));
         Stream.of("ce_id", "ce_time", "tailrace-xid", "ce_partitionkey").forEach(headers::remove);

@@ -27,45 +27,48 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
-/** On real parts: what would lose or double rows does not start, and says why. The words are tested in PreflightTest. */
+/**
+ * Tests on real servers that the engine refuses to start when it would lose or duplicate rows. The preflight unit tests
+ * cover the message texts.
+ */
 @RealParts
 class RefusalTest {
 
     @Test
-    void tablesThatWereNeverMigrated(Stack stack) {
+    void refusesUnmigratedDatabase(Stack stack) {
         assertRefused(stack, "has no row", "tailrace db migrate");
-        assertThat(stack.topics()).as("a refused engine makes no topics").isEmpty();
+        assertThat(stack.topics()).as("a refused engine creates no topics").isEmpty();
     }
 
     @Test
-    void aSlotThatIsMissingOverRowsThatNobodyCaptured(Stack stack) throws Exception {
+    void refusesMissingSlotWithUncapturedRows(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')", dropSlot(stack));
-        assertRefused(stack, "Slot " + slot(stack) + " is missing", "hold rows already, which nobody captured");
+        assertRefused(stack, "Slot " + slot(stack) + " is missing", "already contain uncaptured rows");
     }
 
     @Test
-    void aSlotThatIsGoneOrWasMadeAnewAfterRowsWereCaptured(Stack stack) throws Exception {
+    void refusesDroppedOrRecreatedSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         captureOneRow(stack);
         stack.execute(dropSlot(stack), "INSERT INTO tailrace.outbox (event_name) VALUES ('in.the-gap')");
-        assertRefused(stack, "Slot " + slot(stack) + " is gone", "were captured by nobody");
+        assertRefused(stack, "Slot " + slot(stack) + " is gone", "were not captured");
         stack.execute("SELECT pg_create_logical_replication_slot('" + slot(stack) + "', 'pgoutput')");
-        assertRefused(stack, "somebody moved or re-created the slot", "were captured by nobody");
+        assertRefused(stack, "the slot was advanced or recreated", "were not captured");
     }
 
     @Test
-    void aSlotThatSomebodyMoved(Stack stack) throws Exception {
+    void refusesAdvancedSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         captureOneRow(stack);
         stack.execute(
                 "INSERT INTO tailrace.outbox (event_name) VALUES ('in.the-gap')",
                 "SELECT pg_replication_slot_advance('" + slot(stack) + "', pg_current_wal_lsn())");
-        assertRefused(stack, "somebody moved or re-created the slot", "Gap: from 0/", "engine recover --from-table");
+        assertRefused(stack, "the slot was advanced or recreated", "Gap: from 0/", "engine recover --from-table");
     }
 
     @Test
-    void aSlotOfAnotherDatabaseThatHasTheName(Stack stack) throws Exception {
+    void refusesSlotOfAnotherDatabase(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute(dropSlot(stack));
         String other = stack.anotherDatabase("o");
@@ -78,7 +81,7 @@ class RefusalTest {
     }
 
     @Test
-    void aPublicationThatPassesRowsOver(Stack stack) throws Exception {
+    void refusesPublicationThatSkipsRows(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String publication = "ALTER PUBLICATION " + slot(stack);
         stack.execute(publication + " DROP TABLE tailrace.internal_command");
@@ -96,7 +99,7 @@ class RefusalTest {
         assertRefused(stack, "does not publish INSERT");
         stack.execute("DROP PUBLICATION " + slot(stack));
         String missing = assertRefused(stack, "Publication " + slot(stack) + " is missing", "Gap: from 0/");
-        // The statement that it gives is one that helps.
+        // The suggested statement must fix the problem.
         stack.execute(missing.substring(missing.indexOf("CREATE PUBLICATION"), missing.indexOf('\n')));
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             assertThat(fixture.engine.health().state()).isNotEqualTo(Health.State.FAILED);
@@ -104,19 +107,19 @@ class RefusalTest {
     }
 
     @Test
-    void aPublicationThatWasMadeAnew(Stack stack) throws Exception {
+    void refusesRecreatedPublication(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         captureOneRow(stack);
         stack.execute(
                 "ALTER PUBLICATION " + slot(stack) + " RENAME TO the_old_one",
                 "CREATE PUBLICATION " + slot(stack)
                         + " FOR TABLE tailrace.outbox, tailrace.internal_command WITH (publish = 'insert', publish_via_partition_root = true)");
-        assertRefused(stack, "was dropped and made again since the last position", "engine recover");
+        assertRefused(stack, "was dropped and recreated since the last position", "engine recover");
     }
 
-    /** The server sends nothing of what was committed meanwhile, and the publication looks healthy again. */
+    /** The server never sends the skipped rows, and the repaired publication looks healthy. */
     @Test
-    void aTableThatWasMissingFromThePublicationWhileTheEngineRan(Stack stack) throws Exception {
+    void refusesAfterTableWasTemporarilyUnpublished(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String publication = "ALTER PUBLICATION " + slot(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -142,9 +145,9 @@ class RefusalTest {
         }
     }
 
-    /** A key that went on in a new partition would be read before what stands in its old one. */
+    /** If a key moved to a new partition, its new records could overtake the old ones. */
     @Test
-    void partitionsThatAreAddedToARawTopicStayEmpty(Stack stack) throws Exception {
+    void doesNotUseAddedPartitions(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             fixture.awaitState(Health.State.READY);
@@ -164,7 +167,7 @@ class RefusalTest {
     }
 
     @Test
-    void aRoleThatMayNotDoIt(Stack stack) throws Exception {
+    void refusesRoleWithoutPrivileges(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String role = stack.namespace() + "_weak";
         stack.execute("CREATE ROLE " + role + " LOGIN");
@@ -188,7 +191,7 @@ class RefusalTest {
     }
 
     @Test
-    void topicsThatWouldLoseRows(Stack stack) throws Exception {
+    void refusesMissingOrMisconfiguredTopics(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = config(stack, "postgres");
         TopicsConfig topics = config.topics();
@@ -222,7 +225,7 @@ class RefusalTest {
     }
 
     @Test
-    void aPositionThatIsLost(Stack stack) throws Exception {
+    void refusesLostPosition(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         captureOneRow(stack);
         losePosition(stack);
@@ -230,14 +233,14 @@ class RefusalTest {
     }
 
     @Test
-    void tablesThatBelongToAnotherSlot(Stack stack) throws Exception {
+    void refusesTablesOfAnotherSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("UPDATE tailrace.source SET slot = 'another_slot'");
         assertRefused(stack, "with slot another_slot; this engine is", "with slot " + slot(stack));
     }
 
     @Test
-    void tablesThatBelongToAnotherNamespace(Stack stack) throws Exception {
+    void refusesTablesOfAnotherNamespace(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String other = stack.namespace() + "o";
         try (EngineFixture fixture = new EngineFixture(
@@ -251,7 +254,7 @@ class RefusalTest {
     }
 
     static void losePosition(Stack stack) throws Exception {
-        // A tombstone is what is left when somebody deletes it.
+        // A tombstone deletes the position.
         try (KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of())))) {
             producer.send(new ProducerRecord<>(
@@ -269,8 +272,8 @@ class RefusalTest {
     }
 
     /**
-     * The server notices a moment later that lease and stream are over; until then the slot cannot be moved, and the next engine would be
-     * a standby that waits, and refuse nothing.
+     * Waits until the server has ended the engine's sessions. Until then the slot cannot be advanced, and the next
+     * engine would become a standby instead of refusing.
      */
     static void awaitNobody(Stack stack) {
         await().atMost(EngineFixture.PATIENCE)

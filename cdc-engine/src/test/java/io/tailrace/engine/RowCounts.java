@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** How often there is a row of an id, in a topic and in a table, to be compared. */
+/** Counts the occurrences of each row id in a topic or a table. */
 final class RowCounts {
 
     private RowCounts() {}

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Refusals that need a server of their own: one data directory, its copies, and what they become. */
+/** Tests the refusals that need a dedicated PostgreSQL server: restores, promotions and invalidated slots. */
 @RealParts
 class ServerRefusalTest {
 
@@ -37,7 +37,7 @@ class ServerRefusalTest {
     Path directory;
 
     @Test
-    void serversThatAreNotWhatTheyWere(Stack stack) throws Exception {
+    void refusesRestoredReplacedOrMisconfiguredServer(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         Path backup = directory.resolve("backup");
         Path standby = directory.resolve("standby");
@@ -51,7 +51,7 @@ class ServerRefusalTest {
             copy(data, standby);
             server.start();
             runWithoutTheSynchronousStandby(stack, server);
-            // More log than a server writes that is merely started.
+            // Writes more WAL than a server start does.
             capture(stack, server, 2_000, 2_001);
         }
         try (EmbeddedPostgres server = server(backup, "logical")) {
@@ -59,9 +59,9 @@ class ServerRefusalTest {
                     stack,
                     config(stack, server),
                     "it was restored from a backup",
-                    "New rows would be taken for old ones and skipped",
+                    "New rows would be skipped as already published",
                     "Gap: from 0/");
-            // Its log grows beyond the position, and looks like that of a healthy server from then on.
+            // Once the WAL grows past the position, only the stored refusal reveals the restore.
             execute(
                     server.jdbcUrl(),
                     "SELECT pg_switch_wal()",
@@ -78,7 +78,7 @@ class ServerRefusalTest {
                     stack,
                     config(stack, server),
                     "The database left timeline 1 at 0/",
-                    "although this database has forgotten them");
+                    "although this database has lost them");
         }
         stack.postgres().createDatabase(DATABASE);
         try {
@@ -93,7 +93,7 @@ class ServerRefusalTest {
         }
         try (EmbeddedPostgres server = server(data, "logical")) {
             assertThat(new EngineOperations(config(stack, server)).refusals())
-                    .as("the refusals of its copies do not hold for the right server")
+                    .as("refusals of the copies do not apply to the original server")
                     .isEmpty();
             exceed(server);
             RefusalTest.assertRefused(
@@ -103,7 +103,7 @@ class ServerRefusalTest {
                     "Gap: from 0/",
                     "raise max_slot_wal_keep_size",
                     "engine recover --from-table");
-            // Or the server would not start with another wal_level.
+            // A server with a logical slot does not start with a lower wal_level.
             execute(server.jdbcUrl(), EngineFixture.dropSlot(slot));
         }
         try (EmbeddedPostgres server = server(data, "replica")) {
@@ -114,7 +114,7 @@ class ServerRefusalTest {
 
     /** The promoted server has the row of the position's transaction, and not its commit. */
     @Test
-    void aPromotedServerThatNeverCommittedThePublishedTransaction(Stack stack) throws Exception {
+    void refusesPromotedServerThatLostPublishedCommit(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         try (EmbeddedPostgres server = server(data, "logical")) {
             server.createDatabase(DATABASE);
@@ -139,7 +139,7 @@ class ServerRefusalTest {
         }
     }
 
-    /** Commits wait for it. Those of the engine do not, and leave no backends behind that wait when their client has gone. */
+    /** The engine's commits must not wait for an unavailable synchronous standby, which would leave blocked backends. */
     private static void runWithoutTheSynchronousStandby(Stack stack, EmbeddedPostgres server) throws SQLException {
         execute(server.jdbcUrl(), "ALTER SYSTEM SET synchronous_standby_names = 'away'", "SELECT pg_reload_conf()");
         try (EngineFixture fixture = new EngineFixture(stack, config(stack, server)).started();
@@ -153,7 +153,7 @@ class ServerRefusalTest {
         }
     }
 
-    /** More log than {@code max_slot_wal_keep_size} allows, by as few bytes as it takes. */
+    /** Exceeds {@code max_slot_wal_keep_size} with few writes, by switching WAL segments. */
     private static void exceed(EmbeddedPostgres server) throws SQLException {
         execute(server.jdbcUrl(), "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'", "SELECT pg_reload_conf()");
         for (int segment = 0; segment < 4; segment++) {

@@ -17,18 +17,18 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A run that is deaf is ended, one that only has much to read is not, and a heartbeat that cannot be written is heard of. */
+/** Tests that a stalled stream is restarted, a busy one is not, and failed heartbeat writes are reported. */
 @RealParts
 class SilenceTest {
 
-    /** A third of the real one, which is waited for three times. */
+    /** A third of the default. Detection takes three timeouts. */
     private static final Duration SHORT_SILENCE = Duration.ofSeconds(5);
 
-    /** Three times the bound, and a start. */
+    /** Covers three stall timeouts and a restart. */
     private static final Duration HEALED = Duration.ofSeconds(120);
 
     @Test
-    void aStreamThatDiesWithoutAWordIsBegunAnew(Stack stack) throws Exception {
+    void restartsStreamAfterSilentConnectionLoss(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             blackHole(
@@ -39,10 +39,10 @@ class SilenceTest {
         }
     }
 
-    /** The thread that reads the log writes the heartbeats, and waits for the answer. */
+    /** The WAL reader thread also writes the heartbeats, and blocks until the server responds. */
     @Tag("long")
     @Test
-    void aHeartbeatThatIsNeverAnsweredIsNoReasonToStandStill(Stack stack) throws Exception {
+    void restartsStreamWhenHeartbeatQueryHangs(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             blackHole(
@@ -79,7 +79,7 @@ class SilenceTest {
     }
 
     @Test
-    void aFunctionThatIsTakenAwayFromTheEngineIsNamedAndRowsGoOn() {
+    void reportsHeartbeatErrorWithoutEndingRun() {
         Bench bench = new Bench();
         bench.obstacle = "permission denied for function pg_logical_emit_message";
         assertThat(bench.lookFor(Duration.ofHours(1), run(true, true, true))).isEmpty();
@@ -92,31 +92,33 @@ class SilenceTest {
     }
 
     @Test
-    void onlyAWalsenderWithoutWorkIsEvidence() {
+    void reportsStallOnlyIfWalsenderIsIdleOrGone() {
         Duration hour = Duration.ofHours(1);
         assertThat(new Bench().lookFor(Duration.ofSeconds(30), run(true, true, true)))
-                .as("not for long enough")
+                .as("timeout not reached")
                 .isEmpty();
         assertThat(new Bench().lookFor(hour, run(true, true, true)))
                 .as("deaf")
                 .hasValueSatisfying(why -> assertThat(why).contains("the walsender waits"));
         assertThat(new Bench().lookFor(hour, run(true, true, false)))
-                .as("it decodes a giant transaction")
+                .as("the walsender decodes a large transaction")
                 .isEmpty();
         assertThat(new Bench().lookFor(hour, run(false, true, true)))
-                .as("it searches its place in one")
+                .as("the run resumes within a large transaction")
                 .isEmpty();
         assertThat(new Bench().lookFor(hour, run(false, false, false)))
-                .as("there is none any more")
+                .as("no walsender")
                 .hasValueSatisfying(why -> assertThat(why).contains("the walsender is gone"));
         Run nobodyAnswers = new Run(hour, hour, true, Optional.empty());
         assertThat(new Bench().lookFor(hour, nobodyAnswers))
-                .as("nobody can tell")
+                .as("slot state unknown")
                 .isEmpty();
         Bench atWork = new Bench();
         assertThat(atWork.lookFor(Duration.ofSeconds(29), run(true, true, true)))
                 .isEmpty();
-        assertThat(atWork.look(run(true, true, false))).as("once at work").isEmpty();
+        assertThat(atWork.look(run(true, true, false)))
+                .as("activity resets the timer")
+                .isEmpty();
         assertThat(atWork.lookFor(Duration.ofSeconds(29), run(true, true, true)))
                 .isEmpty();
     }

@@ -11,7 +11,10 @@ import io.tailrace.testkit.Stack;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The smallest {@code topics.max-message-bytes}: below the default limit of {@code emit} and the producer's batch size. */
+/**
+ * Tests the minimum {@code topics.max-message-bytes}, which is below the default limit of {@code emit} and the
+ * producer's batch size.
+ */
 @RealParts
 class SmallTopicTest {
 

@@ -20,21 +20,21 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A stop takes less than ten seconds in every state, whatever is down, and a second one does nothing. */
+/** Tests that closing the engine is idempotent and takes less than ten seconds in every state and outage. */
 @RealParts
 class StopTest {
 
     private static final Duration SHORT = Duration.ofSeconds(10);
 
-    /** What its threads are given to end in order: {@code executor.shutdown.timeout.ms}. */
+    /** The value of Debezium's {@code executor.shutdown.timeout.ms}. */
     private static final Duration DEBEZIUMS_PATIENCE = Duration.ofSeconds(2);
 
     @Test
-    void beforeTheStartOnStandbyAndWhileItLooksForItsPlace(Stack stack) throws Exception {
+    void stopsBeforeStartOnStandbyAndWhileResuming(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture never = new EngineFixture(stack);
         assertShortStop(never);
-        // Start returns when the log flows, and before anything has come through.
+        // start() returns once Debezium is started, before the first row or heartbeat.
         EngineFixture searching = new EngineFixture(stack).started();
         try (EngineFixture holder = searching;
                 EngineFixture standby = new EngineFixture(stack).started()) {
@@ -48,7 +48,7 @@ class StopTest {
     }
 
     @Test
-    void whileTheDatabaseSaysNothing(Stack stack) throws Exception {
+    void stopsWhileDatabaseIsUnresponsive(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             TailraceConfig config =
@@ -64,7 +64,7 @@ class StopTest {
             proxy.silence();
             assertShortStop(searching);
 
-            // Nothing answers from the first question on.
+            // The database is unresponsive from the first connection attempt.
             EngineFixture starting = new EngineFixture(stack, config);
             Thread starter = new Thread(starting.engine::start);
             starter.start();
@@ -82,7 +82,7 @@ class StopTest {
     }
 
     @Test
-    void whileTheBrokerIsDown(Stack stack) throws Exception {
+    void stopsWhileBrokerIsDown(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture inBatch = new EngineFixture(stack).started();
         inBatch.awaitState(Health.State.READY);
@@ -96,7 +96,7 @@ class StopTest {
     }
 
     @Test
-    void whileTheBrokerSaysNothing(Stack stack) throws Exception {
+    void stopsWhileBrokerIsUnresponsive(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", 0);
                 EmbeddedBroker broker =
@@ -119,9 +119,9 @@ class StopTest {
         }
     }
 
-    /** The reader waits for room that nobody makes any more: whoever waits for the reader waits in vain. */
+    /** The reader is blocked on a full queue that is no longer drained, so the stop must release it. */
     @Test
-    void whileABacklogIsWorkedOff(Stack stack) throws Exception {
+    void stopsDuringBacklog(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name) SELECT 'in.backlog' FROM generate_series(1, 100000)");
         TailraceConfig config = EngineFixture.config(
@@ -144,9 +144,9 @@ class StopTest {
                         && frame.getMethodName().equals("put"));
     }
 
-    /** As when a broker has too few replicas in sync for a while: nothing is given up, and readiness says so meanwhile. */
+    /** Resembles a temporary lack of in-sync replicas: the engine reports that it is not ready, and keeps retrying. */
     @Test
-    void itGoesOnWhenTheBrokerAnswersAgain(Stack stack) throws Exception {
+    void resumesWhenBrokerRespondsAgain(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", 0);
                 EmbeddedBroker broker =
@@ -171,9 +171,9 @@ class StopTest {
         }
     }
 
-    /** It would hold the slot for as long as the process lives. */
+    /** Otherwise Debezium would hold the slot until the process exits. */
     @Test
-    void aDebeziumThatDoesNotStopIsHalted(Stack stack) throws Exception {
+    void haltsProcessIfDebeziumDoesNotStop(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         StuckClock clock = new StuckClock();
         try (EngineFixture fixture = new EngineFixture(stack, EngineFixture.config(stack), clock).started()) {
@@ -190,7 +190,7 @@ class StopTest {
         }
     }
 
-    /** Debezium asks it for the time in the middle of a batch, and comes no further, whoever interrupts it. */
+    /** A clock that blocks Debezium's thread uninterruptibly in the middle of a batch. */
     private static final class StuckClock extends Clock {
 
         private final CountDownLatch free = new CountDownLatch(1);
@@ -243,7 +243,7 @@ class StopTest {
     private static void awaitBatch(Stack stack) throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
         String end = EngineFixture.query(stack, "SELECT pg_current_wal_lsn()::text");
-        await().alias("the row was sent to the engine, whose batch cannot end")
+        await().alias("the server has sent the row to the engine")
                 .atMost(EngineFixture.PATIENCE)
                 .until(() -> EngineFixture.query(
                                 stack, "SELECT bool_or(sent_lsn >= '%s') FROM pg_stat_replication".formatted(end))

@@ -21,12 +21,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.junit.jupiter.api.Test;
 
-/** A source that changes between the pre-flight and the start of the stream ends the run. */
+/** Tests that a run ends if the source changes between the preflight check and the start of the stream. */
 @RealParts
 class StreamStartTest {
 
     @Test
-    void anotherTimelineAndAMissingOrNewSlotEndTheRun(Stack stack) throws Exception {
+    void failsOnChangedTimelineAndMissingOrRecreatedSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
         Source source = new Source(new SourceConnections(config.source()), Preflight.of(config));

@@ -25,14 +25,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What is done to the tables beside inserting, and to their shape, under way: rows come out once and as they were. */
+/** Tests that updates, deletes and DDL on the captured tables do not lose, duplicate or alter published rows. */
 @RealParts
 class TableChangesTest {
 
     private static final int CLEANED_ROWS = 20_000;
 
     @Test
-    void whatIsNoInsertEmitsNothingAndWarnsOfNothing(Stack stack) throws Exception {
+    void ignoresUpdatesDeletesAndTruncatesWithoutWarnings(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm engine = EngineProcess.start(stack)) {
             engine.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
@@ -41,7 +41,7 @@ class TableChangesTest {
             stack.reader().awaitCount(1, EngineFixture.PATIENCE, topic);
             int linesBefore = engine.output().size();
             stack.execute(
-                    // Rows that this publication never saw inserted are cleaned up as silently as the others.
+                    // Cleanup must also be silent for rows that are written with triggers disabled.
                     "SET session_replication_role = replica",
                     "INSERT INTO tailrace.internal_command (command_name, run_at) SELECT 'bill', 'infinity' FROM generate_series(1, 50)",
                     "UPDATE tailrace.internal_command SET status = 'CANCELLED'",
@@ -67,9 +67,8 @@ class TableChangesTest {
                     .isEqualTo(CLEANED_ROWS + 3);
             assertThat(stack.reader().read(stack.namespace() + ".raw.commands")).hasSize(50);
             assertThat(engine.output().subList(linesBefore, engine.output().size()))
-                    .as("nothing is said of what is no insert")
-                    // Debezium itself says over and over that there is no key, and is not listened to where it is not
-                    // under test.
+                    .as("warnings about changes other than inserts")
+                    // Debezium warns repeatedly about the missing key; production disables that logger.
                     .filteredOn(
                             line -> (line.contains(" WARN ") || line.contains(" ERROR ")) && !line.contains("i.d.c.p"))
                     .isEmpty();
@@ -77,7 +76,7 @@ class TableChangesTest {
     }
 
     @Test
-    void partitionsComeAndGoWhileRowsFlow(Stack stack) throws Exception {
+    void capturesWhilePartitionsAreAttachedAndDropped(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Rows rows = new Rows(stack)) {
@@ -92,7 +91,7 @@ class TableChangesTest {
             }
             rows.awaitMore(50);
             stack.execute(
-                    // Other columns in another order, one of them dropped: what is attached need not look alike inside.
+                    // A partition may have a different physical layout: another column order and a dropped column.
                     "CREATE TABLE tailrace.attached (gone int, occurred_at timestamptz NOT NULL DEFAULT clock_timestamp())",
                     "ALTER TABLE tailrace.attached DROP COLUMN gone, ADD COLUMN payload json, ADD COLUMN headers json,"
                             + " ADD COLUMN payload_binary bytea, ADD COLUMN event_version int, ADD COLUMN id uuid NOT NULL,"
@@ -102,7 +101,7 @@ class TableChangesTest {
                     checksOf("attached"),
                     "ALTER TABLE tailrace.outbox ATTACH PARTITION tailrace.attached FOR VALUES FROM ('2000-01-01') TO ('2001-01-01')",
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, occurred_at) VALUES ('old.row', 'old', '{\"n\" : 1}', '2000-05-05')",
-                    // Past the root, as a loader does it.
+                    // Inserts directly into the partition, as a bulk loader does.
                     "INSERT INTO tailrace.attached (id, event_name, ordering_key, occurred_at) VALUES (gen_random_uuid(), 'old.direct', 'old', '2000-06-06')",
                     "CREATE TABLE tailrace.future PARTITION OF tailrace.outbox FOR VALUES FROM ('2100-01-01') TO (MAXVALUE)",
                     "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('future.row', '2200-01-01')");
@@ -129,13 +128,13 @@ class TableChangesTest {
     }
 
     @Test
-    void aTableThatIsAlteredWhileTheEngineIsBehindGivesOldAndNewRowsAsTheyWere(Stack stack) throws Exception {
+    void capturesBacklogAcrossAlterTable(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture first = new EngineFixture(stack).started()) {
             first.awaitState(Health.State.READY);
             insert(stack, "under.way", "0");
             first.record(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000000");
-            // Under way: the same engine sees the table change.
+            // Alters the table while the engine streams.
             stack.execute("ALTER TABLE tailrace.outbox ADD COLUMN note text NOT NULL DEFAULT 'noted'");
             insert(stack, "under.way", "1");
             first.record(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000001");
@@ -145,7 +144,7 @@ class TableChangesTest {
         String published = query(
                 stack,
                 "SELECT string_agg(attname, ', ') FROM pg_publication_tables, unnest(attnames) attname WHERE tablename = 'outbox'");
-        // PostgreSQL lets the type of a published column be changed only while it is not published: in one transaction.
+        // The type of a published column cannot be changed, so the table is removed and added in one transaction.
         String widen = """
                 BEGIN;
                 DO $$ BEGIN EXECUTE format('COMMENT ON PUBLICATION %1$s IS %%L',
@@ -179,7 +178,7 @@ class TableChangesTest {
                         .formatted(name, n));
     }
 
-    /** A table that is attached must have the checks of its root. */
+    /** Returns SQL that copies the outbox's check constraints, which a partition needs before it is attached. */
     private static String checksOf(String table) {
         return """
                 DO $$ DECLARE c record; BEGIN
@@ -198,7 +197,7 @@ class TableChangesTest {
         }
     }
 
-    /** Inserts one row after the other, each in a transaction of its own, until it is stopped. */
+    /** Inserts rows in the background, one per transaction, until stopped. */
     private static final class Rows implements AutoCloseable {
 
         private final Stack stack;
@@ -219,7 +218,7 @@ class TableChangesTest {
                     .until(() -> written.get() >= enough);
         }
 
-        /** How many there are. */
+        /** Returns the number of inserted rows. */
         int stop() throws InterruptedException {
             stop.set(true);
             writer.join();

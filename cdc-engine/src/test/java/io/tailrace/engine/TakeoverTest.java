@@ -13,18 +13,18 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Any number of engines for one source: one streams, the others touch nothing, and a holder is succeeded within a stated time. */
+/** Tests that only one of several engines streams, and that a standby takes over within a time limit. */
 @RealParts
 class TakeoverTest {
 
-    /** After kill -9. Seen: 2 to 10 s, on two cores under loads of 13 to 30. */
+    /** Measured after SIGKILL: 2 to 10 s on two cores at load averages of 13 to 30. */
     private static final Duration AFTER_A_KILL = Duration.ofSeconds(10);
 
-    /** After a stop in its tracks: the session of the lease has to run out first, the rest is a start. */
+    /** The lease of an unresponsive holder must expire first. */
     private static final Duration AFTER_A_SILENCE = Lease.IDLE_LIMIT.plus(AFTER_A_KILL);
 
     @Test
-    void aKilledHolderIsSucceededByOneOfTwo(Stack stack) throws Exception {
+    void oneOfTwoStandbysTakesOverAfterKill(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String topic = stack.namespace() + ".raw.events";
         try (ChildJvm holder = EngineProcess.start(stack)) {
@@ -35,10 +35,10 @@ class TakeoverTest {
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 assertThat(standby.gauge("lease.held")).isZero();
                 assertThat(standby.gauge("heartbeat.age"))
-                        .as("a standby hears none")
+                        .as("a standby receives no heartbeats")
                         .isNaN();
 
-                // Enough for several batches, so that the death is likely to fall into one.
+                // Several batches, so that the kill probably interrupts one.
                 stack.execute(insert("before.death", 5_000));
                 holder.kill();
                 long killed = System.nanoTime();
@@ -50,7 +50,8 @@ class TakeoverTest {
                 assertThat(took)
                         .as(() -> "steps of the other process: "
                                 + child.output().stream()
-                                        .filter(line -> line.contains("STARTING") || line.contains("Rows flow"))
+                                        .filter(line ->
+                                                line.contains("STARTING") || line.contains("Engine startup completed"))
                                         .toList())
                         .isLessThan(AFTER_A_KILL);
 
@@ -74,7 +75,7 @@ class TakeoverTest {
     }
 
     @Test
-    void aHolderThatStandsStillIsSucceededAndDoesNoHarmLater(Stack stack) throws Exception {
+    void standbyTakesOverFromPausedHolderWithoutDuplicates(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm holder = EngineProcess.start(stack)) {
             holder.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
@@ -86,7 +87,7 @@ class TakeoverTest {
                         .as("the holder was never disturbed")
                         .noneMatch(line -> line.contains("WAITING"));
 
-                // Stopped in its tracks, its connections open: the lease ends by itself.
+                // SIGSTOP leaves the connections open, so the lease has to expire.
                 holder.pause();
                 long paused = System.nanoTime();
                 stack.execute(insert("while.paused", 1));
@@ -95,8 +96,7 @@ class TakeoverTest {
                 System.out.println("Takeover after SIGSTOP: " + took);
                 assertThat(took).isLessThan(AFTER_A_SILENCE);
 
-                // It wakes up, finds itself succeeded and stands by; what it still had in hand is published by nobody
-                // twice.
+                // The previous holder resumes and becomes a standby without publishing its buffered rows.
                 holder.resume();
                 holder.awaitLine("engine is STANDBY", EngineFixture.PATIENCE);
                 stack.execute(insert("after.all", 1));
@@ -108,9 +108,9 @@ class TakeoverTest {
         }
     }
 
-    /** A cut cable: the server still believes in the session of the lease and in the walsender, which holds the slot. */
+    /** After a network cut, the server keeps the lease session and the walsender that holds the slot. */
     @Test
-    void aWalsenderThatLingersIsEnded(Stack stack) throws Exception {
+    void terminatesOrphanedWalsender(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String walsender = "SELECT coalesce(max(active_pid), 0) FROM pg_replication_slots WHERE database = '"
                 + stack.database() + "'";
@@ -127,7 +127,9 @@ class TakeoverTest {
             stack.execute(insert("after.cut", 1));
             await().atMost(EngineFixture.PATIENCE)
                     .until(() -> fixture.engine.health().state() != Health.State.READY);
-            assertThat(EngineFixture.query(stack, walsender)).as("it lingers").isEqualTo(before);
+            assertThat(EngineFixture.query(stack, walsender))
+                    .as("the old walsender still exists")
+                    .isEqualTo(before);
             stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
             assertThat(Duration.ofNanos(System.nanoTime() - cut)).isLessThan(AFTER_A_SILENCE);
             assertThat(EngineFixture.query(stack, walsender)).isNotEqualTo(before);
@@ -135,9 +137,8 @@ class TakeoverTest {
         }
     }
 
-    /** One that could not take over says so while there is time. */
     @Test
-    void aStandbyThatCouldNotTakeOverSaysSo(Stack stack) throws Exception {
+    void standbyReportsThatItCannotTakeOver(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture holder = new EngineFixture(stack).started()) {
             holder.awaitState(Health.State.READY);

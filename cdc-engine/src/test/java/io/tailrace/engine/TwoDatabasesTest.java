@@ -18,12 +18,12 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
-/** Slots and publications take their names from the database, so that two of one server do not meet. */
+/** Tests that the default slot and publication names of two databases on one server do not collide. */
 @RealParts
 class TwoDatabasesTest {
 
     @Test
-    void oneServerAndDefaultNames(Stack stack) throws Exception {
+    void capturesTwoDatabasesWithDefaultNames(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String other = stack.anotherDatabase("o");
         TailraceConfig config =

@@ -18,22 +18,23 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * The log that the slot holds back comes down by itself, whoever writes. The server moves {@code restart_lsn} when the engine has
- * confirmed a record of running transactions, which it writes every 15 s, and at a checkpoint: these tests ask for one and wait less.
+ * Tests that the slot releases retained WAL, regardless of which tables are written. The server advances {@code
+ * restart_lsn} once the engine confirms a running-transactions record. It writes one every 15 s and at each checkpoint,
+ * so the tests force checkpoints.
  */
 @RealParts
 class WalTest {
 
     private static final long MIB = 1L << 20;
 
-    /** What may be held back at rest: heartbeats between two records of running transactions, and what other tests write. */
+    /** Allows for heartbeats between two running-transactions records, and for the writes of other tests. */
     private static final long AT_REST = 2 * MIB;
 
-    /** Rows that a clean-up deletes; a million takes minutes, and nothing of it changes but the time. */
+    /** A million rows behave the same but take minutes. */
     private static final int CLEANED = Integer.getInteger("tailrace.cleaned", 50_000);
 
     @Test
-    void anIdleOutboxHoldsNothingBackAlsoFromARestartOn(Stack stack) throws Exception {
+    void releasesWalWithIdleOutboxAndAfterRestart(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String other = stack.anotherDatabase("other");
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -58,32 +59,32 @@ class WalTest {
                             .get(EngineMetrics.PREFIX + "rows")
                             .counter()
                             .count())
-                    .as("nothing of it was sent")
+                    .as("published rows")
                     .isZero();
         }
         try (Connection connection =
                 DriverManager.getConnection(stack.postgres().jdbcUrl(other))) {
             writes(connection, "elsewhere", 20_000);
         }
-        assertThat(retained(stack)).as("while nobody reads").isGreaterThan(10 * MIB);
+        assertThat(retained(stack)).as("WAL retained while no engine runs").isGreaterThan(10 * MIB);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             awaitRelease(stack, fixture);
         }
     }
 
     @Test
-    void aCleanUpOfManyRowsHoldsNothingBackAndStopsNobody(Stack stack) throws Exception {
+    void largePurgeNeitherRetainsWalNorBlocksWriters(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         fillToClean(stack);
         Latencies without = besideACleanUp(stack);
-        // What was cleaned away is in the log still: the engine reads it all.
+        // The inserts of the purged rows are still in the WAL, so the engine publishes them.
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             awaitRows(fixture, CLEANED + without.count());
             fillToClean(stack);
             awaitRows(fixture, 2L * CLEANED + without.count());
             Latencies with = besideACleanUp(stack);
             System.out.printf(
-                    "Insert and commit beside a clean-up of %d rows, microseconds: without the engine %s, with it %s%n",
+                    "Insert and commit latency in microseconds during a purge of %d rows: without the engine %s, with it %s%n",
                     CLEANED, without, with);
             awaitRelease(stack, fixture);
             awaitRows(fixture, 2L * CLEANED + without.count() + with.count());
@@ -106,7 +107,7 @@ class WalTest {
                         == rows);
     }
 
-    /** Inserts one row after another for as long as the clean-up takes, which goes through the table in steps of some thousand rows, with a breath between. */
+    /** Measures single-row inserts while a purge deletes a few thousand rows at a time, with short pauses. */
     private static Latencies besideACleanUp(Stack stack) throws SQLException {
         CompletableFuture<Void> cleanUp = CompletableFuture.runAsync(() -> {
             try {
@@ -158,14 +159,14 @@ class WalTest {
                                 "SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots WHERE database = '%s'"
                                         .formatted(end, stack.database()))
                         .equals("t"));
-        await().alias("the log is let go")
+        await().alias("the WAL is released")
                 .pollInterval(Duration.ofMillis(500))
                 .atMost(EngineFixture.PATIENCE)
                 .until(() -> {
                     stack.execute("CHECKPOINT");
                     return retained(stack) < AT_REST;
                 });
-        // The gauges say the same, a beat later.
+        // The gauges follow at the next poll.
         await().atMost(EngineFixture.PATIENCE)
                 .until(() -> fixture.gauge("slot.retained") < AT_REST
                         && fixture.gauge("slot.unconfirmed") < AT_REST

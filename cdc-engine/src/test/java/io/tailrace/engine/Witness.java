@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** Reads what is committed in a topic from its beginning, once, without keeping it. */
+/** Reads a topic's committed records from the beginning without keeping them in memory. */
 final class Witness implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -20,7 +20,6 @@ final class Witness implements AutoCloseable {
 
     private final KafkaConsumer<byte[], byte[]> consumer;
 
-    /** A reader that stands at the beginning of a topic. */
     Witness(String bootstrapServers, String topic) {
         consumer = new KafkaConsumer<>(
                 Map.of("bootstrap.servers", bootstrapServers, "isolation.level", "read_committed"),
@@ -33,7 +32,7 @@ final class Witness implements AutoCloseable {
         consumer.seekToBeginning(partitions);
     }
 
-    /** Waits until a topic holds so many committed records and says how many it holds then, or when the time has passed. */
+    /** Waits for the given number of committed records or for the timeout, then returns the topic's record count. */
     static int awaitRows(String bootstrapServers, String topic, int rows) {
         AtomicInteger read = new AtomicInteger();
         try (Witness witness = new Witness(bootstrapServers, topic)) {
@@ -43,7 +42,7 @@ final class Witness implements AutoCloseable {
         return read.get();
     }
 
-    /** Reads until there is nothing more to wait for, or the time has passed. */
+    /** Reads until the condition holds or the timeout expires. */
     void readUntil(Consumer<ConsumerRecord<byte[], byte[]>> each, BooleanSupplier enough, Duration patience) {
         long deadline = System.nanoTime() + patience.toNanos();
         while (!enough.getAsBoolean() && System.nanoTime() - deadline < 0) {
@@ -51,7 +50,7 @@ final class Witness implements AutoCloseable {
         }
     }
 
-    /** Reads what is there now and was not read yet. */
+    /** Reads up to the current end offsets. */
     void readToEnd(Consumer<ConsumerRecord<byte[], byte[]>> each) {
         Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
         while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {

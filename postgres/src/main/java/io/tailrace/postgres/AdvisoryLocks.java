@@ -6,8 +6,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Advisory locks that span the transactions of a session and end with it. Behind a pooler they are transaction locks of a second
- * connection, on the same keys, so both forms exclude each other. That transaction has no id and no snapshot: vacuum is not held back.
+ * Session-level PostgreSQL advisory locks that also work behind a transaction pooler.
+ *
+ * <p>Behind a pooler they are transaction locks held by a second connection. Both forms use the keys of release 0.1.0,
+ * so they exclude each other and that release, which a lease row would not. The second connection's transaction has no
+ * id and no snapshot, so it does not hold back vacuum.
  */
 public final class AdvisoryLocks {
 
@@ -15,7 +18,10 @@ public final class AdvisoryLocks {
 
     private AdvisoryLocks() {}
 
-    /** Has the server end the locks when the session is idle for so long. Call it before the first lock. */
+    /**
+     * Makes the server release the locks once the session has been idle for the given time. Call it before the first
+     * lock.
+     */
     public static void expireAfter(Connection session, Duration idle) throws SQLException {
         Optional<PooledSession> pooled = PooledSession.of(session);
         if (pooled.isPresent()) {

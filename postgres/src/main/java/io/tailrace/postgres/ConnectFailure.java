@@ -20,8 +20,9 @@ import org.postgresql.util.GT;
 import org.postgresql.util.PSQLException;
 
 /**
- * A session could not be opened. The message has the cause in the words of server or driver, and the fix. Driver and PgBouncer report
- * many refusals as connection errors (class 08); those get the state 28000, so that {@link SqlStates} does not take them for outages.
+ * Thrown when a PostgreSQL connection cannot be opened; the message gives the cause and the fix. The driver and
+ * PgBouncer report many rejected logins as connection errors (class 08). Those get SQLSTATE 28000, so that {@link
+ * SqlStates} does not classify them as outages.
  */
 public final class ConnectFailure extends SQLException {
 
@@ -43,7 +44,7 @@ public final class ConnectFailure extends SQLException {
         this.reason = reason;
     }
 
-    /** The failure among an error and its causes. */
+    /** Finds a connect failure in an error's cause chain. */
     public static Optional<ConnectFailure> in(Throwable error) {
         return causes(error)
                 .filter(ConnectFailure.class::isInstance)
@@ -56,7 +57,7 @@ public final class ConnectFailure extends SQLException {
         return reason;
     }
 
-    /** Whether waiting does not end it. */
+    /** Whether the failure persists until an operator fixes it. */
     public boolean needsOperator() {
         return SqlStates.kindOf(getSQLState()).orElse(null) == FailureKind.OPERATOR;
     }
@@ -104,7 +105,7 @@ public final class ConnectFailure extends SQLException {
         if (has(error, UnknownHostException.class)) {
             reason = "is not found: the name cannot be resolved. Check source.host and the name service";
         } else if (fromServer(error)) {
-            reason = "says: " + words
+            reason = "reports: " + words
                     + (state.equals("53300") ? ". Fix: raise that limit, or lower executor.workers" : "");
         } else {
             boolean silent = state.equals("08001")
@@ -114,7 +115,7 @@ public final class ConnectFailure extends SQLException {
         return new ConnectFailure(source, reason, state, error);
     }
 
-    /** PgBouncer has one state for everything, and speaks only English. */
+    /** Also matches message texts, because PgBouncer uses one SQLSTATE for all errors and does not translate them. */
     private static @Nullable String fixForServer(String state, String words, SourceConfig source, String user) {
         if (state.equals("3D000") || words.contains("no such database")) {
             return "correct source.database, or create the database";
@@ -175,7 +176,7 @@ public final class ConnectFailure extends SQLException {
         return error instanceof PSQLException driver && driver.getServerErrorMessage() != null;
     }
 
-    /** Compares in the language into which the driver translates. */
+    /** Compares the message with the driver's translation of an English text. */
     private static boolean says(SQLException error, String english) {
         return GT.tr(english).equals(error.getMessage());
     }

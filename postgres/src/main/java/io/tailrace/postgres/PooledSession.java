@@ -13,8 +13,9 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /**
- * A connection through a pooler, where each transaction may run in another server process. It leaves no state there: each transaction
- * starts with the settings, and a statement in autocommit mode gets a transaction for that. Used by one thread at a time.
+ * A JDBC connection proxy that applies the session settings in every transaction, for use behind a pooler such as
+ * PgBouncer. Each transaction may run in a different backend, so no state is left there. An autocommit statement gets
+ * its own transaction. Doing this centrally means that no caller can forget {@code SET LOCAL}. Not thread-safe.
  */
 final class PooledSession implements InvocationHandler {
 
@@ -110,7 +111,7 @@ final class PooledSession implements InvocationHandler {
                 holder.rollback();
             }
         } catch (SQLException lost) {
-            // Its locks ended with it.
+            // The connection is lost, so its locks are already released.
         }
     }
 

@@ -1,16 +1,16 @@
 package io.tailrace.postgres;
 
-/** What a session is opened for. Decides its name and its time limits. */
+/** The use of a database session, which determines its application name, timeouts and settings. */
 public enum Purpose {
     /** SQL and replication sessions of the engine. A stop of the engine must not wait long for them. */
     ENGINE("tailrace engine", 5, 5),
     /** The executor's pool. Handlers run on these sessions. */
     WORKER("tailrace-executor", 5, 0),
-    /** Clean-up and the other periodic work. */
+    /** Purging and other periodic work. */
     UPKEEP("tailrace upkeep", 10, 45),
-    /** The statements of an operator's verb. */
+    /** Statements of an operator's command. */
     OPERATOR("tailrace operator", 10, 40),
-    /** Migration and check of the schema, which may take any time. */
+    /** Schema migrations and checks, which have no time limit. */
     SCHEMA("tailrace", 10, 0);
 
     final String applicationName;

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The server settings that Tailrace's sessions override, whatever server, database and role say. Any role may set them. The driver
- * itself sends {@code client_encoding}, {@code DateStyle} and {@code TimeZone}.
+ * The PostgreSQL settings that Tailrace applies to its sessions, overriding server, database and role defaults. Any
+ * role may set them. The driver itself sends {@code client_encoding}, {@code DateStyle} and {@code TimeZone}.
  */
 public final class SessionSettings {
 
     private static final List<String> ALWAYS = List.of(
-            // How values are written and statements are read.
+            // Output formats and SQL parsing.
             "bytea_output=hex",
             "extra_float_digits=3",
             "array_nulls=on",
@@ -40,13 +40,13 @@ public final class SessionSettings {
             "transform_null_equals=off",
             "jit=off",
             "enable_indexscan=on",
-            // Clean-up walks a table by page ranges, from its first page.
+            // The purge scans a table by page ranges, from its first page.
             "enable_tidscan=on",
             "synchronize_seqscans=off");
 
     private SessionSettings() {}
 
-    /** Statements, separated by semicolons, for a session that has its server process to itself. */
+    /** Returns the statements for a session with a dedicated backend, separated by semicolons. */
     public static String ofSession(Purpose purpose) {
         // With the default isolation the first query could wait for a serializable snapshot.
         return "BEGIN ISOLATION LEVEL READ COMMITTED; " + statements(purpose, false) + "; COMMIT";
@@ -57,7 +57,10 @@ public final class SessionSettings {
         run(session, ofSession(purpose));
     }
 
-    /** The first statements of each transaction behind a pooler. The defaults for transactions come too late there. */
+    /**
+     * Returns the first statements of each transaction behind a pooler, where {@code default_transaction_*} would take
+     * effect too late.
+     */
     static String ofTransaction(Purpose purpose, boolean standby) {
         return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"
                 + (purpose == Purpose.WORKER || standby ? "; " : ", READ WRITE; ") + statements(purpose, true);
@@ -74,11 +77,11 @@ public final class SessionSettings {
         List<String> calls = new ArrayList<>();
         // Unknown before PostgreSQL 17.
         calls.add(setIf("transaction_timeout", "IS NOT NULL", "'0'", local));
-        // Kafka is told of commits, so a crash must not undo them. A stronger level stays.
+        // Commits are reported to Kafka, so a crash must not undo them. A stronger level is kept.
         calls.add(setIf("synchronous_commit", "= 'off'", "'local'", local));
         if (purpose != Purpose.WORKER) {
             settings.addAll(WITHOUT_HANDLERS);
-            // Off makes a row that a policy hides an error. The upkeep must not take it for deleted.
+            // With off, a row hidden by a policy raises an error. Upkeep must not mistake such a row for a deleted one.
             settings.add("row_security=" + (purpose == Purpose.UPKEEP ? "off" : "on"));
             // The catalog comes first unless the path names it later. The rest stays for the user's triggers.
             calls.add(setIf(

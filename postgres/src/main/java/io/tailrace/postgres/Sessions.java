@@ -22,7 +22,10 @@ import org.postgresql.Driver;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Opens the sessions of one source for one purpose. Each login reads secret files again. Immutable. */
+/**
+ * Opens PostgreSQL connections to one source database, with the timeouts and settings of one {@link Purpose}. Secret
+ * files are read again for each login. Immutable.
+ */
 public final class Sessions {
 
     private final SourceConfig source;
@@ -52,17 +55,17 @@ public final class Sessions {
                         "readOnlyMode", "transaction"));
     }
 
-    /** With another {@code application_name}. */
+    /** Returns a copy with the given {@code application_name}. */
     public Sessions named(String applicationName) {
         return with("ApplicationName", applicationName);
     }
 
-    /** With another limit for the wait for an answer; zero means none. */
+    /** Returns a copy with the given socket timeout; zero disables it. */
     public Sessions socketTimeout(Duration limit) {
         return with("socketTimeout", Long.toString(limit.toSeconds()));
     }
 
-    /** For replication commands, which take no parameters and no extended protocol. */
+    /** Returns a copy for replication commands, which support neither parameters nor the extended protocol. */
     public Sessions replication() {
         return with("replication", "database").with("preferQueryMode", "simple").with("assumeMinServerVersion", "15");
     }
@@ -91,7 +94,10 @@ public final class Sessions {
         }
     }
 
-    /** One line for each configured certificate or key file that cannot be read. The driver would skip some of them in silence. */
+    /**
+     * Returns a message for each configured certificate or key file that cannot be read. The driver would silently
+     * ignore some of them.
+     */
     private List<String> unreadableFiles() {
         Map<String, String> login = loginProperties();
         return Stream.of("sslrootcert", "sslcert", "sslkey")
@@ -101,7 +107,8 @@ public final class Sessions {
     }
 
     private Connection prepare(BaseConnection connection) throws SQLException {
-        // A pooler announces a process id of its own at the login.
+        // A pooler reports its own process id at login. A proxy that does so without pooling is treated alike, at the
+        // cost of a round trip per transaction.
         boolean proxied = !fixed.containsKey("replication") && serverProcess(connection) != connection.getBackendPID();
         if (proxied && purpose != Purpose.ENGINE) {
             if (!source.properties().containsKey("prepareThreshold")) {
@@ -119,7 +126,10 @@ public final class Sessions {
         return connection;
     }
 
-    /** The engine's lease is a session lock. A proxy that gives each client its own server process is fine. */
+    /**
+     * Rejects transaction pooling, because the engine's lease is a session lock. A proxy with one backend per client is
+     * accepted. The test compares the backends of two connections, and can miss a busy pooler.
+     */
     private void requireOwnProcess(Connection connection) throws SQLException {
         try (Connection other = login()) {
             int first = serverProcess(connection);
@@ -135,7 +145,7 @@ public final class Sessions {
         return Integer.parseInt(ask(connection, "SELECT pg_catalog.pg_backend_pid()"));
     }
 
-    /** One value, from a connection that may still have the role's defaults. */
+    /** Queries one value on a connection that may still have the role's default settings. */
     private static String ask(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(
@@ -168,7 +178,7 @@ public final class Sessions {
         }
         Properties properties = new Properties();
         properties.setProperty("connectTimeout", Integer.toString(purpose.loginTimeoutSeconds));
-        // With it the driver connects on a thread of its own, and the wait can be interrupted.
+        // With loginTimeout the driver connects on its own thread, so the wait can be interrupted.
         properties.setProperty("loginTimeout", Integer.toString(purpose.loginTimeoutSeconds));
         properties.setProperty("cancelSignalTimeout", "5");
         properties.putAll(loginProperties());
@@ -203,7 +213,7 @@ public final class Sessions {
         login.put("sslmode", source.sslMode());
         login.put("tcpKeepAlive", "true");
         source.properties().forEach((name, value) -> login.put(name, value.current()));
-        // An empty value would keep the driver from its default, such as the password file.
+        // An empty value would override the driver's default, such as the password file.
         login.values().removeIf(String::isEmpty);
         if (login.remove("sslrootcert", "system")) {
             login.put("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");

@@ -9,7 +9,7 @@ import org.postgresql.PGProperty;
 
 class DriverPropertiesTest {
     @Test
-    void everyPropertyOfTheDriverIsEitherPassedOrRefused() {
+    void classifiesEveryDriverProperty() {
         assertThat(DriverProperties.classified())
                 .containsExactlyInAnyOrderElementsOf(
                         Stream.of(PGProperty.values()).map(PGProperty::getName).toList());

@@ -4,16 +4,14 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 
 /**
- * What the mapping of rows depends on.
+ * Settings for mapping captured rows to raw records.
  *
- * @param ceSource value of {@code ce_source}
- * @param rawEvents topic of outbox rows
- * @param rawCommands topic of command rows and control messages
- * @param tables whose rows are taken
- * @param mode what events are expected to be
- * @param slot whose heartbeats are ours
- * @param epoch of the raw topics
- * @param limit of a record
+ * @param ceSource value of the {@code ce_source} header
+ * @param rawEvents topic for outbox rows
+ * @param rawCommands topic for command rows and control messages
+ * @param mode whether events are expected as rows or as WAL messages
+ * @param slot identifies this engine's heartbeats
+ * @param epoch the current epoch of the raw topics
  */
 public record CaptureSettings(
         String ceSource,

@@ -5,12 +5,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * One change as it came out of the log.
+ * A WAL change after mapping: its type and the Kafka record to publish, if any.
  *
- * @param at where it stood
- * @param what it is
- * @param record what goes to Kafka; empty for heartbeats and for what is nobody's
- * @param oldestOpenXid of a heartbeat: the oldest transaction that was open when it was written
+ * @param record empty for heartbeats, commit markers and ignored changes
+ * @param oldestOpenXid for a heartbeat, the oldest transaction that was open when it was written
  */
 public record Captured(LogPoint at, What what, Optional<RawRecord> record, OptionalLong oldestOpenXid) {
 
@@ -18,17 +16,17 @@ public record Captured(LogPoint at, What what, Optional<RawRecord> record, Optio
         this(at, what, record, OptionalLong.empty());
     }
 
-    /** What came out of the log. */
+    /** The type of a mapped change. */
     public enum What {
-        /** A row of the outbox or of the command table, or a message that is an event. */
+        /** An outbox row, a command row, or an event written as a WAL message. */
         ROW,
-        /** An act on a command. */
+        /** A control message, which carries an action on a command to the router. */
         CONTROL,
-        /** A heartbeat message of this engine: the way from the log to here works. */
+        /** A heartbeat of this engine, which proves that the stream works. */
         HEARTBEAT,
-        /** Debezium's own sign that it has passed a commit; only the position matters. */
+        /** A commit marker, which only advances the position. */
         COMMIT,
-        /** A change that is none of ours, or a message that makes no sense. */
+        /** An ignored change: invalid, or not meant for this engine. */
         OTHER
     }
 }

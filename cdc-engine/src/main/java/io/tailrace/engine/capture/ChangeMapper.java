@@ -18,18 +18,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decoded changes to what they are to Tailrace. No JSON is made or read but the row's own headers. Not thread-safe: one mapper for one
- * run of Debezium, on the thread that it calls.
+ * Classifies decoded WAL changes and maps rows and messages to raw Kafka records. Payloads are never parsed. Not
+ * thread-safe: each Debezium run has its own mapper.
  */
 public final class ChangeMapper {
 
-    /** Prefix of the messages that the SQL functions write. */
+    /** Prefix of the control messages that the SQL functions write. */
     public static final String CONTROL_PREFIX = "tailrace.control";
 
-    /** Prefix of the messages that are events. */
+    /** Prefix of the WAL messages that carry events. */
     public static final String OUTBOX_PREFIX = "tailrace.outbox";
 
-    /** A table that is altered again and again must not fill the heap with shapes of the past. */
+    /** Bounds the mapper cache, which grows whenever a table is altered. */
     private static final int MOST_SHAPES = 64;
 
     private final CaptureSettings settings;
@@ -37,17 +37,16 @@ public final class ChangeMapper {
     private final MessageMapper messages;
     private final Surprises surprises;
     private final Pattern heartbeat;
-    /** None for the columns of a table that is not ours. */
+    /** The mapper for each column list; empty for a table that is not captured. */
     private final Map<Columns, Optional<RowMapper>> rows = new IdentityHashMap<>();
 
-    // All rows of a transaction share both, so they are written out once.
+    // Commit time and transaction id are formatted once per transaction.
     private final InstantText instants = new InstantText();
     private long timeMicros = Long.MIN_VALUE;
     private Bytes time = Bytes.utf8("");
     private long xidNumber = Long.MIN_VALUE;
     private Bytes xid = Bytes.utf8("");
 
-    /** A mapper for one run. */
     public ChangeMapper(CaptureSettings settings) {
         this.settings = Objects.requireNonNull(settings);
         this.surprises = new Surprises(settings.slot(), settings.mode());
@@ -57,7 +56,7 @@ public final class ChangeMapper {
         this.heartbeat = Pattern.compile(Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?");
     }
 
-    /** What a change is; never throws for what a row holds. */
+    /** Maps a change. Never throws because of a row's content. */
     public Captured map(Change change) {
         if (change.isCommit()) {
             return new Captured(change.at(), What.COMMIT, Optional.empty());
@@ -91,7 +90,7 @@ public final class ChangeMapper {
         if (prefix == null || !(message.values()[0] instanceof byte[] bytes)) {
             return new Captured(at, What.OTHER, Optional.empty());
         }
-        // One outside a transaction is there even if the sender rolled back: whoever wrote it, it is none of ours.
+        // A non-transactional message is delivered even if its writer rolled back, so it is ignored.
         if (at.txId() == 0) {
             if (prefix.equals(OUTBOX_PREFIX)) {
                 surprises.looseMessage();

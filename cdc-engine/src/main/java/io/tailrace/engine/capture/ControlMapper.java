@@ -18,8 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An act on a command, or on a subscription's row of an event, as the SQL functions write it into the log, to a raw record. Any login role
- * may write such a message. One that the functions cannot have written is dropped: its values would reach SQL statements of the executors.
+ * Maps a control message from the WAL, such as the cancellation of a command, to a raw record. The SQL functions write
+ * these messages for actions on commands and inbox rows.
+ *
+ * <p>Any login role can write a WAL message. A message that the functions cannot have written is dropped, because its
+ * values would reach the executors' SQL statements.
  */
 record ControlMapper(CaptureSettings settings, Surprises surprises) {
 
@@ -28,20 +31,20 @@ record ControlMapper(CaptureSettings settings, Surprises surprises) {
     private static final Set<String> FIELDS =
             Set.of("schema", "act", "subscription", "id", "name", "key", "turn", "place", "runAt");
 
-    /** The most characters that the functions write. A command's name may be as long as a row. */
+    /** The maximum length of each field in characters, as the SQL functions write it. Command names are unlimited. */
     private static final Map<String, Integer> LONGEST =
             Map.of("act", 64, "subscription", 64, "key", MessageMapper.MAX_KEY, "name", Integer.MAX_VALUE);
 
-    /** A name longer than any that can be routed is only shown. */
+    /** Longer names cannot be routed, so they are truncated for display. */
     private static final int SHOWN_NAME_BYTES = 1024;
 
-    /** The record; empty when the message is none of the functions', or speaks of tables in another schema. */
+    /** Returns empty if the message is invalid or belongs to another schema. */
     Optional<RawRecord> map(byte[] content, Bytes ceTime, Bytes xid) {
         JsonNode json;
         try {
             json = read(content);
         } catch (IOException notJson) {
-            surprises.foreignControl("it is not JSON");
+            surprises.foreignControl("the content is not JSON");
             return Optional.empty();
         }
         boolean elsewhere = text(json, "schema")
@@ -58,7 +61,10 @@ record ControlMapper(CaptureSettings settings, Surprises surprises) {
         return Optional.of(settings.limit().fit(record(json, ceTime, xid)));
     }
 
-    /** The plain values of the outermost object. The rest is skipped and never held: a tree of it could take many times its size. */
+    /**
+     * Reads the known top-level scalar fields. The rest is skipped, because a JSON tree can take many times the size of
+     * its text.
+     */
     private static JsonNode read(byte[] content) throws IOException {
         ObjectNode values = JSON.createObjectNode();
         try (JsonParser parser = JSON.createParser(content)) {
@@ -78,16 +84,16 @@ record ControlMapper(CaptureSettings settings, Surprises surprises) {
         return values;
     }
 
-    /** Why the functions cannot have written it; empty when they can. */
+    /** Returns why the SQL functions cannot have written the message; empty if it is valid. */
     private static String problem(JsonNode json) {
         if (text(json, "act").isEmpty()
                 || !MessageMapper.isUuid(text(json, "id").orElse("").getBytes(StandardCharsets.UTF_8))) {
-            return "it needs act and id, a UUID";
+            return "the fields act and id are required, and id must be a UUID";
         }
         for (Map.Entry<String, Integer> field : LONGEST.entrySet()) {
             String value = text(json, field.getKey()).orElse("");
             if (value.indexOf('\0') >= 0) {
-                return field.getKey() + " holds a NUL character, which no text of PostgreSQL does";
+                return field.getKey() + " contains a NUL character, which PostgreSQL text cannot store";
             }
             if (value.codePointCount(0, value.length()) > field.getValue()) {
                 return "%s has more than %d characters".formatted(field.getKey(), field.getValue());

@@ -3,8 +3,8 @@ package io.tailrace.engine.capture;
 import java.time.Instant;
 
 /**
- * Instants as {@link Instant#toString} writes them. Each transaction has one of its own, and most stand within the second of the one
- * before: then only its digits are written anew. Not thread-safe.
+ * Formats timestamps like {@link Instant#toString}, but faster. Consecutive commits mostly fall in the same second, so
+ * the text up to the seconds is cached. Not thread-safe.
  */
 final class InstantText {
 
@@ -13,7 +13,7 @@ final class InstantText {
     private long second = Long.MIN_VALUE;
     private String beginning = "";
 
-    /** The text of an instant in microseconds since the epoch. */
+    /** Formats a time given in microseconds since 1970. */
     String of(long micros) {
         long whole = Math.floorDiv(micros, (long) MICROS);
         int rest = Math.floorMod(micros, MICROS);
@@ -25,7 +25,7 @@ final class InstantText {
         if (rest == 0) {
             return beginning + "Z";
         }
-        // One digit more than wanted, so that the zeros in front are written too.
+        // The extra leading digit preserves leading zeros.
         return rest % 1000 == 0
                 ? beginning + "." + Integer.toString(1000 + rest / 1000).substring(1) + "Z"
                 : beginning + "." + Integer.toString(MICROS + rest).substring(1) + "Z";

@@ -14,15 +14,19 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Checks an outbox message as the table's constraints would, and maps it as a row. A message that fails a check becomes a dead letter. */
+/**
+ * Maps an event that was written as a WAL message to a raw record, after validating it as the outbox table's
+ * constraints would. An invalid message becomes a dead letter. One without a readable schema does so in every engine of
+ * the database, with an id derived from its LSN.
+ */
 final class MessageMapper {
 
-    /** In characters, as all limits here. */
+    /** In characters, like all limits in this class. */
     static final int MAX_KEY = 512;
 
     private static final int UUID_LENGTH = 36;
 
-    /** The router judges the length of names. */
+    /** The length of names is checked by the router. */
     private static final List<Map.Entry<String, Integer>> LIMITS = List.of(
             Map.entry("ordering_key", MAX_KEY),
             Map.entry("event_name", Integer.MAX_VALUE),
@@ -59,7 +63,7 @@ final class MessageMapper {
         @Nullable Object[] row = message.values();
         if (!message.problem().isEmpty()) {
             problem.note("the message cannot be read: " + message.problem());
-            // The dead letter shows all that was written.
+            // The dead letter carries the whole message as its payload.
             row = new Object[row.length];
             row[COLUMNS.index("payload_binary")] = content;
         }
@@ -67,11 +71,11 @@ final class MessageMapper {
         return Optional.of(rows.map(row, problem, ceTime, xid));
     }
 
-    /** Replaces the values that no record may carry. */
+    /** Reports invalid values and replaces those that a record must not carry. */
     private void check(@Nullable Object[] row, LogPoint at, Problem problem) {
         if (!(row[ID] instanceof byte[] id && isUuid(id))) {
-            problem.note("id is no UUID in lower case");
-            // A dead letter needs an id, and the same one whenever the log is read.
+            problem.note("id is not a lower-case UUID");
+            // A dead letter needs an id that is the same each time the WAL is read.
             String place = "%s %s %s".formatted(slot, at.txId(), at.lsn());
             row[ID] = UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
         }
@@ -79,7 +83,7 @@ final class MessageMapper {
             problem.note("event_name is missing");
         }
         if (row[VERSION] instanceof byte[] version && !isInteger(new String(version, StandardCharsets.UTF_8))) {
-            problem.note("event_version is no number");
+            problem.note("event_version is not an integer");
             row[VERSION] = null;
         }
         for (Map.Entry<String, Integer> limit : LIMITS) {
@@ -92,7 +96,7 @@ final class MessageMapper {
 
     private static byte[] text(byte[] value, String name, int maxCharacters, Problem problem) {
         String text = new String(value, StandardCharsets.UTF_8);
-        // An executor would hand a NUL to PostgreSQL, which refuses it each time.
+        // An executor would pass the NUL to PostgreSQL, which rejects it on every attempt.
         byte[] valid = text.replace('\0', '\uFFFD').getBytes(StandardCharsets.UTF_8);
         if (!Arrays.equals(valid, value)) {
             problem.note(name + (text.indexOf('\0') >= 0 ? " holds a NUL character" : " is not UTF-8"));

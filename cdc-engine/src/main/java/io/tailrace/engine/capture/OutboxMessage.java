@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits the content of an outbox message, {@code v1 <lengths>;<values>}, into its values; see the SQL function {@code emit}. Any role may
- * write such a message by hand, so no content makes it throw.
+ * Parses a WAL message of the SQL function {@code emit}, in the format {@code v1 <lengths>;<values>}. Any role can
+ * write such a message by hand, so invalid content never throws.
  */
 final class OutboxMessage {
 
-    /** The values of version 1, in their order. The schema stands first in every version. */
+    /** The fields of version 1, in order. The schema is the first field in every version. */
     static final List<String> FIELDS = List.of(
             "schema",
             "id",
@@ -52,7 +52,7 @@ final class OutboxMessage {
         return values;
     }
 
-    /** Whether the message names this schema, or none that can be read. */
+    /** Whether the message names this schema or has no readable schema. */
     boolean mayBelongTo(byte[] schema) {
         return !(values[0] instanceof byte[] named) || Arrays.equals(named, schema);
     }
@@ -63,7 +63,7 @@ final class OutboxMessage {
         }
         int version = number();
         if (version < 0 || !taken(' ')) {
-            return "no version stands behind its 'v'";
+            return "no version follows the 'v'";
         }
         int[] lengths = new int[MOST_FIELDS];
         int fields = 0;
@@ -77,7 +77,7 @@ final class OutboxMessage {
             }
             lengths[fields++] = length;
         } while (taken(','));
-        return taken(';') ? readValues(version, lengths, fields) : "no ';' stands behind its lengths";
+        return taken(';') ? readValues(version, lengths, fields) : "no ';' follows the lengths";
     }
 
     private String readValues(int version, int[] lengths, int fields) {
@@ -97,7 +97,9 @@ final class OutboxMessage {
         if (fields != values.length) {
             return "it lists %d lengths, not %d".formatted(fields, values.length);
         }
-        return end == content.length ? "" : "its lengths make %d bytes, it has %d".formatted(end, content.length);
+        return end == content.length
+                ? ""
+                : "its lengths add up to %d bytes, but its size is %d".formatted(end, content.length);
     }
 
     private boolean taken(char c) {
@@ -108,7 +110,7 @@ final class OutboxMessage {
         return false;
     }
 
-    /** A number of up to nine digits, -1 when there is none. */
+    /** Reads a number of up to nine digits; returns -1 if there is none. */
     private int number() {
         int start = position;
         int number = 0;

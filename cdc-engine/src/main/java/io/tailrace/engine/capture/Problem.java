@@ -6,7 +6,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorTrail;
 
-/** The first thing that is wrong with a row; the rest follows from mending it. For one row. */
+/** Keeps the first validation error of one row and writes it as headers that make the record a dead letter. */
 final class Problem {
 
     private String first = "";

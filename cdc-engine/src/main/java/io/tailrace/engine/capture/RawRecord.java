@@ -5,11 +5,11 @@ import io.tailrace.contract.record.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row, or an operator's act, as it goes to a raw topic.
+ * A Kafka record for a raw topic, made from a captured row or a control message.
  *
- * @param topic one of the two raw topics
- * @param key UTF-8 of the ordering key, else of the row id
- * @param value the payload's bytes as PostgreSQL holds them; null when {@code tailrace-payload} says null or omitted, and on control
- * @param headers what the row says of itself, then its own headers
+ * @param key the ordering key in UTF-8, or the row id if there is no ordering key
+ * @param value the payload as PostgreSQL stores it; null for a control message, and if {@code tailrace-payload} is null
+ *     or omitted
+ * @param headers the row's metadata and its custom headers
  */
 public record RawRecord(String topic, Bytes key, @Nullable Bytes value, Headers headers) {}

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads a row's own headers: a JSON object from text to text. Invalid headers are left out and noted as the row's problem. */
+/**
+ * Parses a row's {@code headers} column, a JSON object with string values. Invalid headers are omitted and reported as
+ * a validation error.
+ */
 final class RowHeaders {
 
     /** Names and values together, in bytes of UTF-8. */
@@ -37,7 +40,7 @@ final class RowHeaders {
                 problem.note("headers are not a JSON object");
             }
         } catch (IOException unreadable) {
-            // Its message quotes the row; the class says enough.
+            // The exception's message would quote row data.
             problem.note("headers cannot be read: " + unreadable.getClass().getSimpleName());
         }
         return Map.of();
@@ -51,7 +54,7 @@ final class RowHeaders {
             String shown = key.length() <= 64 ? key : key.substring(0, 64) + "…";
             if (parser.nextToken() != JsonToken.VALUE_STRING) {
                 parser.skipChildren();
-                problem.note("header '" + shown + "' is not a text");
+                problem.note("header '" + shown + "' is not a string");
             } else if (key.isEmpty()) {
                 problem.note("a header has no name");
             } else if (HeaderName.isReserved(key)) {
@@ -74,7 +77,7 @@ final class RowHeaders {
         return headers;
     }
 
-    /** JSON can escape half a character, which UTF-8 cannot encode. */
+    /** JSON can escape an unpaired surrogate, which UTF-8 cannot encode. */
     private static boolean isWellFormed(String text) {
         return Bytes.utf8(text).utf8().equals(text);
     }

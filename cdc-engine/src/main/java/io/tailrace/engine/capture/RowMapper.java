@@ -11,7 +11,13 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Maps rows with one list of columns to raw records. Events that {@code emit} wrote come here as rows too. */
+/**
+ * Maps outbox or command rows with a given column list to raw records. Events written by {@code emit} are mapped here
+ * too.
+ *
+ * <p>{@code run_at} is the only captured time column; the router needs it because it has no database. It is converted
+ * here, because a bigint column would burden applications and not every PostgreSQL version publishes generated columns.
+ */
 final class RowMapper {
 
     private static final Bytes SPEC_VERSION = Bytes.utf8("1.0");
@@ -55,7 +61,7 @@ final class RowMapper {
         return kind;
     }
 
-    /** @param problem what is already known to be wrong with the row */
+    /** @param problem may already hold an error for this row */
     RawRecord map(@Nullable Object[] row, Problem problem, Bytes ceTime, Bytes xid) {
         boolean command = kind == Kind.COMMAND;
         Bytes id = Objects.requireNonNullElse(get(row, "id"), EMPTY);
@@ -119,7 +125,7 @@ final class RowMapper {
             };
             add(out, HeaderName.NOT_BEFORE, Bytes.utf8(Long.toString(Math.max(0, millis))));
         } catch (DateTimeException notAnInstant) {
-            problem.note("run_at '" + text + "' is no instant");
+            problem.note("run_at '" + text + "' is not a valid timestamp");
         }
     }
 

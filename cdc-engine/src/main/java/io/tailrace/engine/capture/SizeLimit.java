@@ -9,27 +9,27 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Makes every record fit its topic. A record that Kafka refuses would abort the transaction of its batch, again after every restart:
- * one row would stop all others for ever. So what does not fit goes out without its payload, and the payload stays in the table.
+ * Shrinks records that exceed the raw topics' size limit by omitting their payload, which remains in the table.
+ * Otherwise Kafka would reject the record and abort its batch after every restart, blocking all other rows.
  *
- * @param maxBytes largest record that the raw topics take, batch overhead included
+ * @param maxBytes the largest record that the raw topics accept, including batch overhead
  */
 public record SizeLimit(int maxBytes) {
 
     private static final String OMITTED = "omitted";
 
-    /** Of a batch of one record, plus the largest fixed part of the record: DefaultRecordBatch and DefaultRecord of kafka-clients. */
+    /** Batch overhead plus maximum record overhead; see DefaultRecordBatch and DefaultRecord in kafka-clients. */
     private static final int FIXED_BYTES = 61 + 21;
 
-    /** A length that stands before bytes, written as a varint. */
+    /** Maximum size of a varint length prefix. */
     private static final int LENGTH_BYTES = 5;
 
-    /** A name longer than any that can be routed is only shown. */
+    /** Longer names cannot be routed, so they are truncated for display. */
     private static final int SHOWN_NAME_BYTES = 1024;
 
     /**
-     * What a record must keep to be a dead letter of some row. {@code content-type}, which every record with a payload has, is not among
-     * it: by that a replay knows that more is missing than the payload.
+     * The headers that a dead letter needs to identify its row. {@code content-type} is deliberately left out: its
+     * absence tells a replay that more than the payload is missing.
      */
     private static final Set<String> BARE = Set.of(
             HeaderName.CE_SPECVERSION.key(),
@@ -45,7 +45,7 @@ public record SizeLimit(int maxBytes) {
             HeaderName.PLACE.key(),
             HeaderName.NOT_BEFORE.key());
 
-    /** The record, or as much of it as fits. */
+    /** Returns the record itself if it fits, otherwise a reduced copy. */
     RawRecord fit(RawRecord record) {
         int bytes = upperBound(record);
         if (bytes <= maxBytes) {
@@ -56,7 +56,7 @@ public record SizeLimit(int maxBytes) {
     }
 
     private Headers tooLarge(Headers headers, int bytes) {
-        String message = "the record takes %d bytes, the raw topic %d".formatted(bytes, maxBytes);
+        String message = "the record takes %d bytes, but the raw topic's limit is %d".formatted(bytes, maxBytes);
         return headers.toBuilder()
                 .put(HeaderName.PAYLOAD, OMITTED)
                 .put(HeaderName.REASON, Reason.TOO_LARGE.text())
@@ -64,7 +64,10 @@ public record SizeLimit(int maxBytes) {
                 .build();
     }
 
-    /** Even key or headers are too large. It is dead on arrival, so its order no longer matters and its id serves as key. */
+    /**
+     * Reduces a record whose key or headers are too large. It becomes a dead letter, so its order is irrelevant and its
+     * id can serve as the key.
+     */
     private RawRecord bare(RawRecord record, int bytes) {
         Headers.Builder kept = Headers.builder();
         for (Headers.Entry entry : record.headers().entries()) {
@@ -81,14 +84,13 @@ public record SizeLimit(int maxBytes) {
         return new RawRecord(record.topic(), key, null, tooLarge(kept.build(), bytes));
     }
 
-    /** The engine writes ids, places and names of subscriptions that are shorter; a message may hold any. */
+    /** Valid values are always shorter, but a hand-written message may contain anything. */
     private static Bytes shown(Bytes value) {
         return value.length() <= SHOWN_NAME_BYTES
                 ? value
                 : Bytes.utf8(ErrorTrail.bounded(value.utf8(), SHOWN_NAME_BYTES));
     }
 
-    /** Whether the payload was left out of a record because it is too large. */
     public static boolean isCut(RawRecord record) {
         return record.value() == null
                 && record.headers()
@@ -102,8 +104,7 @@ public record SizeLimit(int maxBytes) {
         long bytes = FIXED_BYTES + 3L * LENGTH_BYTES + record.key().length() + (value == null ? 0 : value.length());
         for (Headers.Entry entry : record.headers().entries()) {
             Bytes header = entry.value();
-            // A header's name is ASCII, or one of the row's own, which are 16 KiB at most: three bytes a char is bound
-            // enough.
+            // Three bytes per char covers any UTF-8. The excess is small, because custom headers have at most 16 KiB.
             bytes += 2L * LENGTH_BYTES + 3L * entry.key().length() + (header == null ? 0 : header.length());
         }
         return (int) Math.min(bytes, Integer.MAX_VALUE);

@@ -4,7 +4,7 @@ import io.tailrace.contract.record.OutboxMode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the log holds although the configuration did not lead anybody to expect it. Said once in a run. For one thread. */
+/** Logs warnings about unexpected WAL content, each at most once per run. Not thread-safe. */
 final class Surprises {
 
     private static final Logger LOG = LoggerFactory.getLogger(Surprises.class);
@@ -20,7 +20,7 @@ final class Surprises {
         this.mode = mode;
     }
 
-    /** An event came in this way. */
+    /** Warns if an event was written in a mode other than the configured one. */
     void event(OutboxMode way) {
         if (way == mode || toldOfOtherMode) {
             return;
@@ -28,35 +28,33 @@ final class Surprises {
         toldOfOtherMode = true;
         if (way == OutboxMode.MESSAGE) {
             LOG.warn(
-                    "Events come as messages although outbox.mode is table: they are carried, and cannot be published again from"
-                            + " the table. If that is meant, set outbox.mode: message. slot={}",
+                    "Events arrive as WAL messages although outbox.mode is table. They are published, but cannot be recovered"
+                            + " from the table. If this is intended, set outbox.mode: message. slot={}",
                     slot);
         } else {
             LOG.warn(
-                    "Events come as rows of the outbox although outbox.mode is message: they are carried, at the price of rows."
-                            + " slot={}",
+                    "Events arrive as outbox rows although outbox.mode is message. They are published, but still cost a table"
+                            + " insert each. slot={}",
                     slot);
         }
     }
 
-    /** An outbox message came outside a transaction. */
     void looseMessage() {
         if (!toldOfLooseMessage) {
             toldOfLooseMessage = true;
             LOG.warn(
-                    "A message tailrace.outbox was written outside a transaction: such messages are there even if their sender rolls"
-                            + " back, and are not carried. Call tailrace.emit(…), or pg_logical_emit_message with true. slot={}",
+                    "Ignored a non-transactional tailrace.outbox message, because its writer may have rolled back. Call "
+                            + "tailrace.emit(…), or pg_logical_emit_message with transactional set to true. slot={}",
                     slot);
         }
     }
 
-    /** A control message came that no function of Tailrace can have written. */
     void foreignControl(String problem) {
         if (!toldOfForeignControl) {
             toldOfForeignControl = true;
             LOG.warn(
-                    "A message tailrace.control was dropped, because none of Tailrace's SQL functions writes such a one: {}. Further ones are"
-                            + " dropped without a word; find the application that writes them. slot={}",
+                    "Dropped an invalid tailrace.control message: {}. Further invalid messages are dropped without a warning."
+                            + " Tailrace's SQL functions do not write them; find the application that does. slot={}",
                     problem,
                     slot);
         }

@@ -1,9 +1,9 @@
 /**
- * From a change to a raw record: what was read from the log becomes what the router will read from Kafka. {@link
- * io.tailrace.engine.capture.ChangeMapper} is the way in.
+ * Maps decoded WAL changes to the raw Kafka records that the router reads. The entry point is {@link
+ * io.tailrace.engine.capture.ChangeMapper}.
  *
- * <p>Nothing a row can hold makes this step throw. What cannot be mapped still goes out, marked with the reason, so that it ends as a
- * dead letter with its row id and not as a stalled stream.
+ * <p>Row content never causes an exception here. An invalid row is published with an error reason, so it becomes a dead
+ * letter and does not stall the stream.
  */
 @NullMarked
 package io.tailrace.engine.capture;

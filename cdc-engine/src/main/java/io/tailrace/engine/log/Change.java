@@ -3,13 +3,12 @@ package io.tailrace.engine.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change as Debezium has decoded it from the log.
+ * An inserted row, a logical decoding message or a commit marker, decoded from the WAL.
  *
- * @param at where it stood
- * @param columns of the row that was inserted; null unless the change is a row
- * @param values of these columns, in their order; of a message its content alone
- * @param prefix of the message; null unless the change is a message
- * @param bytes that it takes, roughly
+ * @param columns null unless the change is a row
+ * @param values a row's values in column order, or a message's content as the only element
+ * @param prefix null unless the change is a message
+ * @param bytes approximate size in memory
  */
 public record Change(
         LogPoint at,
@@ -18,10 +17,10 @@ public record Change(
         @Nullable String prefix,
         int bytes) {
 
-    /** What a change takes beside what it holds. */
+    /** Approximate size of a change without its values. */
     private static final int OVERHEAD_BYTES = 200;
 
-    /** A row; {@code values} are texts, numbers and byte arrays. */
+    /** Creates a row change. The values are strings, numbers and byte arrays. */
     public static Change row(LogPoint at, Columns columns, @Nullable Object[] values) {
         int bytes = OVERHEAD_BYTES;
         for (Object value : values) {
@@ -34,17 +33,15 @@ public record Change(
         return new Change(at, columns, values, null, bytes);
     }
 
-    /** A logical decoding message. */
     public static Change message(LogPoint at, String prefix, byte[] content) {
         return new Change(at, null, new Object[] {content}, prefix, OVERHEAD_BYTES + content.length);
     }
 
-    /** A sign that all up to a commit has been read. */
+    /** Creates a marker that everything up to a commit has been read. */
     static Change commit(LogPoint at) {
         return new Change(at, null, new Object[0], null, OVERHEAD_BYTES);
     }
 
-    /** Whether it is no more than a sign that all up to a commit has been read. */
     public boolean isCommit() {
         return columns == null && prefix == null;
     }

@@ -9,7 +9,10 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
-/** Changes that were read ahead, bounded in number and in bytes. One thread puts, one takes. */
+/**
+ * A blocking queue that batches WAL changes between the reader thread and the publisher thread. It is bounded by count
+ * and by bytes, and supports one producer and one consumer.
+ */
 final class ChangeQueue {
 
     /** The server sends a transaction after its commit, so the rest of one normally follows at once. */
@@ -27,7 +30,7 @@ final class ChangeQueue {
     private final ArrayDeque<Change> changes = new ArrayDeque<>();
     private long bytes;
 
-    /** When the queue was empty last. */
+    /** When the oldest change of the next batch was added. */
     private long firstNanos;
 
     /** Changes since the first row of the transaction that is being read; 0 between transactions. */
@@ -37,12 +40,12 @@ final class ChangeQueue {
     private boolean closed;
 
     /**
-     * An empty queue.
+     * Creates an empty queue.
      *
-     * @param mostBytes 0 for any number
-     * @param batchSize most changes that are taken at once
-     * @param patience for how long changes are collected before a batch that is not full, counted from the first of them: those that
-     *     came while the batch before was written have waited already
+     * @param mostBytes 0 for no limit
+     * @param batchSize the maximum number of changes per batch
+     * @param patience how long to wait for a full batch. It counts from the batch's first change, so it includes the
+     *     time spent publishing the previous batch.
      */
     ChangeQueue(int mostChanges, long mostBytes, int batchSize, Duration patience) {
         this(mostChanges, mostBytes, batchSize, patience, System::nanoTime);
@@ -56,17 +59,17 @@ final class ChangeQueue {
         this.nanoTime = nanoTime;
     }
 
-    /** Puts a change in, as soon as there is room. */
+    /** Adds a change, blocking while the queue is full. */
     void put(Change change) throws InterruptedException {
         put(change, false);
     }
 
-    /** Puts a row in. Only a full batch separates it from the rest of its transaction, whose commands are sorted together. */
+    /** Adds a row. Only a full batch separates it from the rest of its transaction, whose commands are sorted together. */
     void putRow(Change change) throws InterruptedException {
         put(change, true);
     }
 
-    /** The transaction of the last rows has ended. */
+    /** Marks the end of the current transaction. */
     void endTransaction() {
         lock.lock();
         try {
@@ -87,7 +90,7 @@ final class ChangeQueue {
                 roomIsThere.await();
             }
             if (closed) {
-                throw new InterruptedException("the run is over");
+                throw new InterruptedException("the change queue is closed");
             }
             if (changes.isEmpty()) {
                 firstNanos = nanoTime.getAsLong();
@@ -105,7 +108,7 @@ final class ChangeQueue {
         }
     }
 
-    /** The next changes: a full batch, or what has come when the time is over. */
+    /** Returns a full batch or, after the linger time, the available changes, which may be none. */
     List<Change> take() throws InterruptedException {
         lock.lockInterruptibly();
         try {
@@ -137,7 +140,7 @@ final class ChangeQueue {
         }
     }
 
-    /** Lets go whoever waits for room; what comes now is for nobody. */
+    /** Wakes a blocked producer and rejects further changes. */
     void close() {
         lock.lock();
         try {

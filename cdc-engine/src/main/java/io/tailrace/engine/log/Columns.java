@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The columns of a table as the log names them, in its order. One object for all rows until the table changes. */
+/**
+ * The column names of a captured table in WAL order, with lookup by name. Rows share one instance until the table is
+ * altered.
+ */
 public final class Columns {
 
     private final String[] names;
@@ -24,12 +27,10 @@ public final class Columns {
         return new Columns(row.stream().map(Column::getName).toArray(String[]::new));
     }
 
-    /** Columns of these names. */
     public static Columns named(Collection<String> names) {
         return new Columns(names.toArray(String[]::new));
     }
 
-    /** Whether a row has these columns. */
     boolean isOf(List<Column> row) {
         if (row.size() != names.length) {
             return false;
@@ -42,7 +43,7 @@ public final class Columns {
         return true;
     }
 
-    /** Where a column stands; -1 when there is none of that name. */
+    /** Returns the index of a column, or -1 if there is none. */
     public int index(String name) {
         return indexes.getOrDefault(name, -1);
     }

@@ -16,15 +16,15 @@ import org.apache.kafka.connect.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offset store that Debezium reads, within this process. It shows only positions that Kafka has committed, and takes none:
- * Debezium reads it when it starts and again before each confirmation to the slot, so the slot cannot pass what Kafka holds.
+ * A read-only Debezium offset store that returns the last position committed to Kafka. Debezium reads it at startup and
+ * before each confirmation to the slot, so the slot never advances past the data in Kafka.
  *
- * <p>The offset has no {@code lsn_proc}: with it Debezium would search for the place to resume, and its search loses rows. Without it
- * Debezium streams from {@code lsn} at once. The server then sends every transaction whose commit record begins there or later. {@code
- * lsn_commit} is the end of the last commit, B, and the slot is confirmed at it. {@code lsn} is B - 1: behind the beginning of that
- * commit's record, and before that of every later one.
+ * <p>The offset omits {@code lsn_proc}, which would make Debezium search for its resume point. That search loses rows;
+ * see also {@link TappedConnection}. Without it, Debezium streams from {@code lsn}, and the server sends every
+ * transaction whose commit record starts there or later. {@code lsn_commit} is the end of the last commit and is
+ * confirmed to the slot. {@code lsn} is one less: after the start of that commit record and before every later one.
  *
- * <p>Debezium makes the store by class name; it finds its run by a number among the options. Thread-safe.
+ * <p>Debezium instantiates the store by class name, and an option identifies its run. Thread-safe.
  */
 public final class CommittedOffsets implements OffsetBackingStore {
 
@@ -52,7 +52,7 @@ public final class CommittedOffsets implements OffsetBackingStore {
         return CompletableFuture.completedFuture(answer);
     }
 
-    /** Takes nothing: what is in these values was not necessarily committed. */
+    /** Ignores the offsets, because Kafka may not have committed them. */
     @Override
     public Future<Void> set(Map<ByteBuffer, ByteBuffer> values, @Nullable Callback<Void> callback) {
         if (callback != null) {

@@ -12,13 +12,13 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Debezium's options, each that differs from its default with the reason. */
+/** Builds the configuration of the embedded Debezium engine. */
 public final class DebeziumSettings {
 
-    /** Debezium's own rule for its host. */
+    /** The pattern with which Debezium validates its host name. */
     private static final Pattern HOST = Pattern.compile("[a-zA-Z0-9_.-]+");
 
-    /** Debezium puts the name into a JDBC URL as it is, and the driver reads these there as something else. */
+    /** Debezium puts the database name into a JDBC URL unescaped, where these characters have a special meaning. */
     private static final Pattern NOT_IN_A_URL = Pattern.compile("[%+?/&]");
 
     /** Driver properties for which Debezium has options of its own. */
@@ -27,11 +27,11 @@ public final class DebeziumSettings {
     private DebeziumSettings() {}
 
     /**
-     * Options for one run.
+     * Returns the configuration for one run.
      *
-     * @param offsetStore class of the offset store, which must have a constructor without parameters
+     * @param offsetStore class name of the offset store, which needs a no-argument constructor
      * @param heartbeatQuery see {@link Source#heartbeatQuery()}
-     * @throws StartRefused when Debezium cannot reach a server or database of this name, although SQL can
+     * @throws StartRefused if Debezium does not support the host or database name, even if JDBC does
      */
     public static Properties of(
             SourceConfig source,
@@ -52,16 +52,18 @@ public final class DebeziumSettings {
         return settings;
     }
 
-    /** @throws StartRefused when Debezium cannot reach a server or database of this name */
+    /** @throws StartRefused if Debezium does not support the host or database name */
     public static void check(SourceConfig source) {
         if (!HOST.matcher(source.host()).matches()) {
             throw new StartRefused(
-                    "source.host '%s': the engine takes one host name or IPv4 address. Give the server a name, in DNS or in /etc/hosts."
+                    ("source.host '%s': the engine requires a single host name or IPv4 address. Give the server a name, in DNS"
+                                    + " or in /etc/hosts.")
                             .formatted(source.host()));
         }
         if (NOT_IN_A_URL.matcher(source.database()).find()) {
             throw new StartRefused(
-                    "source.database '%s': the engine reaches no database with %%, +, ?, / or & in its name. Rename it: ALTER DATABASE … RENAME TO …"
+                    ("source.database '%s': the engine cannot connect to a database with %%, +, ?, / or & in its name. Rename "
+                                    + "it: ALTER DATABASE … RENAME TO …")
                             .formatted(source.database()));
         }
     }
@@ -87,14 +89,14 @@ public final class DebeziumSettings {
         settings.setProperty("plugin.name", "pgoutput");
         settings.setProperty("slot.name", slot);
         settings.setProperty("publication.name", publication);
-        // Slot and publication are the migration's: made by chance, they would begin wherever the log happens to be.
+        // The migration creates slot and publication. Created here, they would start at an arbitrary point in the WAL.
         settings.setProperty("publication.autocreate.mode", "disabled");
-        // None of its strategies protects, two of them lose rows for good; the pre-flight is ours.
+        // No strategy prevents a gap, and two lose rows permanently. The preflight check replaces them.
         settings.setProperty("offset.mismatch.strategy", "no_validation");
         settings.setProperty("lsn.flush.mode", "connector");
-        // Who held the slot before is ended before a run begins, and a run connects once. What fails ends it.
+        // The slot's previous user is terminated before a run starts, so a failure should end the run.
         settings.setProperty("slot.max.retries", "0");
-        // Rows that were there before the slot are nobody's business here.
+        // Rows that predate the slot are published only by a recovery.
         settings.setProperty("snapshot.mode", "no_data");
         settings.setProperty("schema.include.list", pattern(tables.schema()));
         settings.setProperty(
@@ -104,20 +106,20 @@ public final class DebeziumSettings {
     }
 
     private static void changes(Properties settings) {
-        // On, it moves the offset to COMMIT events, one of the two ways in which the stock resume loses rows.
+        // If enabled, it moves the offset to COMMIT events, one of two ways in which Debezium's own resume loses rows.
         settings.setProperty("provide.transaction.metadata", "false");
         settings.setProperty("record.processing.threads", "1");
     }
 
     private static void progress(Properties settings, EngineConfig engine, String offsetStore, String heartbeatQuery) {
         settings.setProperty("offset.storage", offsetStore);
-        // At once: otherwise the slot stays behind what Kafka has by up to a minute.
+        // With the default, the slot would lag behind Kafka by up to a minute.
         settings.setProperty("offset.flush.interval.ms", "0");
         settings.setProperty(
                 "heartbeat.interval.ms",
                 Long.toString(engine.heartbeatInterval().toMillis()));
         settings.setProperty("heartbeat.action.query", heartbeatQuery);
-        // A retry inside drops the batch it was in. Any failure ends the run; the next begins at the position in Kafka.
+        // Debezium's retry drops the current batch. Instead, any failure ends the run, and the next resumes from Kafka.
         settings.setProperty("errors.max.retries", "0");
         settings.setProperty("executor.shutdown.timeout.ms", "2000");
         settings.setProperty("lsn.flush.timeout.ms", "3000");
@@ -131,7 +133,10 @@ public final class DebeziumSettings {
         settings.setProperty("max.queue.size.in.bytes", Long.toString(engine.maxQueueBytes()));
     }
 
-    /** A regular expression for exactly this text, without a comma, which would split the list. */
+    /**
+     * Returns a regular expression that matches the text literally. Commas are escaped, because they would split the
+     * list.
+     */
     static String pattern(String text) {
         StringBuilder pattern = new StringBuilder();
         text.codePoints().forEach(c -> {

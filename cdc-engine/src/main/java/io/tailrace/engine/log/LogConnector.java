@@ -3,10 +3,10 @@ package io.tailrace.engine.log;
 import io.debezium.connector.postgresql.PostgresConnector;
 import org.apache.kafka.connect.connector.Task;
 
-/** Debezium's connector for PostgreSQL, but for the task: {@link LogTask}. Made by Debezium, by name. */
+/** Debezium's PostgreSQL connector with its task replaced by {@link LogTask}. */
 public final class LogConnector extends PostgresConnector {
 
-    /** Made by Debezium, by name. */
+    /** Called by Debezium through reflection. */
     public LogConnector() {}
 
     @Override

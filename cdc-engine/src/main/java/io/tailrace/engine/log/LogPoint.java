@@ -1,11 +1,11 @@
 package io.tailrace.engine.log;
 
 /**
- * Where a change stood in the log.
+ * The location of a change in the WAL, with its transaction id and commit time.
  *
- * @param commitLsn end of the last commit before
- * @param txId its transaction, 32 bits; 0 when it belongs to none
- * @param lsn its own, comparable only within its transaction
- * @param commitMicros when the transaction was committed, microseconds since the epoch by the database's clock; 0 if unknown
+ * @param commitLsn end of the previous commit
+ * @param txId 32-bit transaction id; 0 outside a transaction
+ * @param lsn the change's LSN, comparable only within its transaction
+ * @param commitMicros commit time in microseconds since 1970 by the database's clock; 0 if unknown
  */
 public record LogPoint(long commitLsn, long txId, long lsn, long commitMicros) {}

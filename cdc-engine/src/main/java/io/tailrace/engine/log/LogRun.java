@@ -16,18 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What can be taken away from a run of Debezium whose threads wait for something that does not come. A call that waits for a server
- * that says nothing cannot be interrupted; when its socket is closed it ends. And once they are all closed, and no new one is made, the
- * run cannot hold the slot any more, whatever its threads still do. A reader that waits for room in a queue that nobody empties any more
- * goes when the queue is closed.
+ * Holds the sockets, queue and committed position of one Debezium run, so that a blocked run can be aborted.
  *
- * <p>Debezium and the driver make their parts by class name; these find their run by a number among the options. Thread-safe.
+ * <p>A JDBC call to an unresponsive server cannot be interrupted, but closing its socket ends it. A socket timeout
+ * would also end healthy runs. With all sockets closed and new ones refused, the run no longer holds the slot, whatever
+ * its threads do. Closing the queue releases a reader that waits for space.
+ *
+ * <p>Debezium and the driver instantiate plug-ins by class name. The plug-ins look up this object by an id in their
+ * options. Thread-safe.
  */
 final class LogRun implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogRun.class);
 
-    /** The option with the number of the run. */
     static final String NUMBER = "offset.storage.tailrace.run";
 
     private static final Map<String, LogRun> RUNS = new ConcurrentHashMap<>();
@@ -36,7 +37,7 @@ final class LogRun implements AutoCloseable {
 
     private final String number = Long.toString(NUMBERS.incrementAndGet());
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-    private volatile boolean cut;
+    private volatile boolean aborted;
     private final CompletableFuture<Boolean> readEnough = new CompletableFuture<>();
     private final Supplier<Position> committed;
 
@@ -45,13 +46,13 @@ final class LogRun implements AutoCloseable {
         RUNS.put(number, this);
     }
 
-    /** @throws IllegalStateException if that run is over */
+    /** @throws IllegalStateException if that run has ended */
     static LogRun numbered(@Nullable Object number) {
         return Optional.ofNullable(RUNS.get(String.valueOf(number)))
-                .orElseThrow(() -> new IllegalStateException("run " + number + " is over"));
+                .orElseThrow(() -> new IllegalStateException("Debezium run " + number + " has ended"));
     }
 
-    /** The options that lead here. */
+    /** The options with which the plug-ins find this object. */
     Map<String, String> options() {
         return Map.of(
                 "driver.socketFactory", RunSockets.class.getName(), "driver.socketFactoryArg", number, NUMBER, number);
@@ -62,12 +63,12 @@ final class LogRun implements AutoCloseable {
         return committed.get();
     }
 
-    /** The queue that the run reads into. */
+    /** Registers the queue that {@link #endReading} closes. */
     void readsInto(ChangeQueue queue) {
         var unused = readEnough.thenRun(queue::close);
     }
 
-    /** Lets go of the reader, which comes no further. Before Debezium is stopped, for it waits for its reader first. */
+    /** Closes the queue to release the reader thread. Call it before stopping Debezium, which waits for that thread. */
     void endReading() {
         readEnough.complete(true);
     }
@@ -76,17 +77,17 @@ final class LogRun implements AutoCloseable {
         open.removeIf(Socket::isClosed);
         Socket socket = new Socket();
         open.add(socket);
-        // Between the first look and the entry in the list.
-        if (cut) {
+        // Checked after adding, so that a concurrent abort cannot miss the socket.
+        if (aborted) {
             close(socket);
-            throw new SocketException("the run is over");
+            throw new SocketException("the Debezium run has ended");
         }
         return socket;
     }
 
-    /** Closes all connections and makes no more. */
+    /** Closes all sockets and refuses new ones. */
     void cut() {
-        cut = true;
+        aborted = true;
         open.forEach(LogRun::close);
         open.clear();
     }
@@ -101,7 +102,7 @@ final class LogRun implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            LOG.debug("A socket did not close in order", e);
+            LOG.debug("Failed to close a database socket", e);
         }
     }
 }

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of Debezium on a thread of its own. Single use. It ends by itself on any failure, never to try again: {@link #ended} says
- * why.
+ * Runs embedded Debezium on its own thread and passes the decoded WAL changes to a sink. Single use: any failure ends
+ * the stream, and {@link #ended} reports the cause.
  */
 public final class LogStream {
 
@@ -31,12 +31,12 @@ public final class LogStream {
 
     private static final Duration STOP_PAUSE = Duration.ofMillis(50);
 
-    /** Takes what is read from the log. Called by one thread. */
+    /** Receives batches of WAL changes, from one thread. */
     public interface ChangeSink {
         /**
-         * Takes the next changes. One empty batch comes when the log has nothing more.
+         * Processes a batch. One empty batch is delivered when the stream becomes idle.
          *
-         * @return whether all changes so far are safe, so that they may be confirmed to the slot
+         * @return whether all changes so far are durable and may be confirmed to the slot
          */
         boolean take(List<Change> changes) throws InterruptedException;
     }
@@ -48,9 +48,9 @@ public final class LogStream {
     private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
 
     /**
-     * A run that has not begun.
+     * Creates the stream without starting it.
      *
-     * @param committed the last position in Kafka: the run begins there, and the slot is confirmed up to it
+     * @param committed the last position in Kafka: the stream starts there, and the slot is confirmed up to it
      * @param settings from {@link DebeziumSettings}
      */
     public LogStream(Supplier<Position> committed, Properties settings, ChangeSink sink) {
@@ -65,32 +65,31 @@ public final class LogStream {
         this.thread = Daemons.thread("tailrace-log-" + committed.get().slot(), this::run);
     }
 
-    /** Begins. */
     public void start() {
         thread.start();
     }
 
-    /** Completes when the run is over, with what ended it; empty when it was stopped. */
+    /** Completes with the failure that ended the stream; empty after a regular stop. */
     public CompletionStage<Optional<Throwable>> ended() {
         return ended;
     }
 
     /**
-     * Stops the run: in order, and if half of the time has passed, by taking its connections away.
+     * Stops the stream gracefully or, after half the timeout, by closing its sockets.
      *
-     * @return whether it has stopped; if not, threads of it are stuck in something that is none of ours
+     * @return false if some of its threads are still blocked
      */
     public boolean stop(Duration patience) throws InterruptedException {
         long deadline = System.nanoTime() + patience.toNanos();
-        // Closing waits for Debezium's threads, for longer than there may be time; so it waits on a thread of its own.
+        // Debezium's close() may block beyond the timeout, so it runs on a separate thread.
         Thread closer = Daemons.start(thread.getName() + "-stop", () -> close(deadline));
         closer.join(Math.max(1, patience.toMillis() / 2));
         if (closer.isAlive()) {
-            LOG.info("Debezium does not stop in order; its connections are closed: thread={}", thread.getName());
+            LOG.info("Debezium did not stop gracefully; closing its connections: thread={}", thread.getName());
             run.cut();
             closer.join(millisUntil(deadline));
         }
-        // Also when it has ended by itself: of a run that is over, nothing may connect again.
+        // Also after a failure: a finished run must never reconnect.
         run.close();
         if (thread.isAlive()) {
             thread.join(millisUntil(deadline));
@@ -104,7 +103,7 @@ public final class LogStream {
             throws InterruptedException {
         for (RecordChangeEvent<SourceRecord> batch : batches) {
             if (isSafe(((LogTask.LogBatch) batch.record()).changes)) {
-                // The store shows its own position, whatever offset is handed to it.
+                // The offset store ignores this offset and returns the committed position.
                 committer.markProcessed(batch);
                 committer.markBatchFinished();
             }
@@ -127,7 +126,7 @@ public final class LogStream {
         } catch (RuntimeException | Error e) {
             ended.complete(Optional.of(e));
         } finally {
-            // For a Debezium that ends without a word.
+            // In case Debezium returns without calling its completion callback.
             ended.complete(Optional.of(new IllegalStateException("Debezium ended without giving a reason")));
         }
     }
@@ -147,11 +146,11 @@ public final class LogStream {
                 debezium.close();
                 return;
             } catch (IllegalStateException starting) {
-                // It refuses to be closed while its tasks start, and once it is closing on its own account.
+                // Debezium rejects close() while its tasks start and while it is already stopping.
                 LOG.debug("Debezium cannot be closed yet", starting);
                 LockSupport.parkNanos(STOP_PAUSE.toNanos());
             } catch (IOException | RuntimeException e) {
-                LOG.debug("Debezium did not close in order", e);
+                LOG.debug("Failed to close Debezium", e);
                 return;
             }
         }

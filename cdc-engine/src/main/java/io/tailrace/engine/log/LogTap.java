@@ -15,18 +15,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes rows and messages between Debezium's decoder and what Debezium makes of them: a structure with a schema for each row, its
- * metrics and its offset, which would only be taken apart again. Begins and ends of transactions, heartbeats and all else go on into
- * Debezium. Where a change stood is noted here as Debezium notes it in its offsets.
+ * Diverts rows and messages from Debezium's WAL decoder into the {@link ChangeQueue}. This bypasses the schema, struct,
+ * metrics and offset that Debezium would build for each row. Transaction boundaries and all other messages still reach
+ * Debezium. Locations are tracked as in Debezium's offsets.
  *
- * <p>Used by the thread that reads the log.
+ * <p>Debezium's dispatcher is not used for this, because it cannot be subclassed without copying the method that
+ * creates it. Used only by the WAL reader thread.
  */
 final class LogTap {
 
-    /** What the prefixes of all messages begin with that anybody here wants. */
     private static final String OURS = "tailrace.";
 
-    /** How often a commit is told for its own sake. Rows tell of the commit before them; this is for a log without rows. */
+    /**
+     * Minimum interval between commit markers. Rows carry the previous commit's LSN, so markers matter only while no
+     * rows arrive.
+     */
     private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ChangeQueue queue;
@@ -37,7 +40,7 @@ final class LogTap {
     private @Nullable Instant commitTime;
     private long commitMicros;
 
-    /** A tap that begins after the commit that ends at {@code commitLsn}. */
+    /** @param commitLsn end of the commit after which the stream starts */
     LogTap(ChangeQueue queue, long commitLsn) {
         this.queue = queue;
         this.commitLsn = commitLsn;
@@ -80,7 +83,7 @@ final class LogTap {
         return Change.row(at, columns(row), values);
     }
 
-    /** Rows of two tables come in turn at most. */
+    /** Caches two layouts, because at most two tables are captured. */
     private Columns columns(List<Column> row) {
         Columns last = columns;
         if (last != null && last.isOf(row)) {
@@ -93,7 +96,7 @@ final class LogTap {
     }
 
     private static @Nullable Object value(Column column) {
-        // The connection is asked for types that Debezium does not know; the columns that are captured have none.
+        // Debezium needs the connection only for unknown types, which the captured columns do not have.
         Object value = column.getValue(null, false);
         if (value instanceof OffsetDateTime instant) {
             if (instant.equals(PostgresValueConverter.POSITIVE_INFINITY_OFFSET_DATE_TIME)) {
@@ -108,7 +111,7 @@ final class LogTap {
 
     private LogPoint point(ReplicationMessage message, long lsn) {
         Instant time = message.getCommitTime();
-        // The same object for all of a transaction.
+        // All changes of a transaction share one instance.
         if (time != commitTime) {
             commitTime = time;
             commitMicros = time == null ? 0 : ChronoUnit.MICROS.between(Instant.EPOCH, time);

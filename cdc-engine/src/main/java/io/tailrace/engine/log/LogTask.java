@@ -20,17 +20,15 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Debezium's task for PostgreSQL: it connects, decodes, confirms, keeps the connection alive, and beats.
- * What it has decoded is taken from it by a {@link LogTap}, and handed on as one record for each look at the log: {@link LogBatch}. For
- * Debezium's engine takes every record it is given through a queue to another thread and back, to transform and convert it, and here is
- * nothing to transform or convert.
+ * Debezium's PostgreSQL task, changed to return all changes of a poll as a single record. Debezium still connects,
+ * decodes, confirms LSNs and sends keep-alives and heartbeats. A {@link LogTap} collects the changes. One {@link
+ * LogBatch} per poll avoids the thread handoff that Debezium's engine makes to transform and convert each record.
  *
- * <p>An empty batch follows the last one that was not, so that whoever collects batches learns that no more are coming. Made by Debezium,
- * by name; polled by one thread.
+ * <p>One empty batch follows the last non-empty one, to signal that the stream is idle. Polled by one thread.
  */
 public final class LogTask extends PostgresConnectorTask {
 
-    /** How often Debezium's own queue is emptied, into which it puts nothing but its heartbeats. */
+    /** How often to drain Debezium's own queue, which receives only its heartbeats. */
     private static final long LEFTOVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Carries the changes of one poll through Debezium's engine. */
@@ -39,7 +37,7 @@ public final class LogTask extends PostgresConnectorTask {
         final transient List<Change> changes;
 
         LogBatch(Map<String, ?> partition, List<Change> changes) {
-            // Debezium's engine wants an offset; the store shows its own, whatever it is given.
+            // Debezium's engine requires an offset; the offset store ignores it.
             super(partition, Map.of("batch", true), "batch", null, null, null);
             this.changes = changes;
         }
@@ -50,10 +48,10 @@ public final class LogTask extends PostgresConnectorTask {
     private boolean silent = true;
     private long leftoversNanos = System.nanoTime();
 
-    /** Made by Debezium, by name. */
+    /** Called by Debezium through reflection. */
     public LogTask() {}
 
-    /** A start that fails ends the run. Debezium would try again by itself, ten seconds later, without a new check of the slot. */
+    /** Makes a failed start end the run. Debezium would retry after ten seconds, without a new check of the slot. */
     @Override
     public ChangeEventSourceCoordinator<PostgresPartition, PostgresOffsetContext> start(Configuration config) {
         try {
@@ -83,8 +81,8 @@ public final class LogTask extends PostgresConnectorTask {
     @Override
     public List<SourceRecord> doPoll() throws InterruptedException {
         throwOrForget();
-        List<Change> changes =
-                Objects.requireNonNull(queue, "polled before it was started").take();
+        List<Change> changes = Objects.requireNonNull(queue, "the task was polled before it was started")
+                .take();
         if (changes.isEmpty() && silent) {
             return List.of();
         }
@@ -92,7 +90,7 @@ public final class LogTask extends PostgresConnectorTask {
         return List.of(new LogBatch(partition, changes));
     }
 
-    /** Debezium's own poll throws what has ended the reader; else what it brings is of no interest, for the tap has told it. */
+    /** Calls Debezium's own poll, which rethrows a failure of the reader. Its records are not needed. */
     private void throwOrForget() throws InterruptedException {
         boolean ended = getErrorHandler()
                 .map(errors -> errors.getProducerThrowable() != null)

@@ -6,23 +6,19 @@ import java.net.Socket;
 import javax.net.SocketFactory;
 
 /**
- * Makes the sockets of Debezium's connections to the database, each known to its run: {@link LogRun}. The driver makes the factory by
- * class name, with the number of the run. Thread-safe.
+ * A JDBC socket factory that registers Debezium's sockets with their {@link LogRun}, so that a stop can close them.
+ * Thread-safe.
  */
 public final class RunSockets extends SocketFactory {
 
     private final LogRun run;
 
-    /**
-     * Made by the driver.
-     *
-     * @param number of the run
-     */
+    /** Called by the driver through reflection. */
     public RunSockets(String number) {
         this.run = LogRun.numbered(number);
     }
 
-    /** One that is not connected: the driver connects it, with its own timeout. */
+    /** Returns an unconnected socket, which the driver connects with its own timeout. */
     @Override
     public Socket createSocket() throws IOException {
         return run.socket();
@@ -49,6 +45,6 @@ public final class RunSockets extends SocketFactory {
     }
 
     private static UnsupportedOperationException unconnected() {
-        return new UnsupportedOperationException("the driver connects the sockets itself");
+        return new UnsupportedOperationException("only unconnected sockets are supported");
     }
 }

@@ -15,32 +15,34 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
 /**
- * Debezium's replication connection with a {@link LogTap} on its stream. It streams once, from the position on: the server sends whole
- * transactions that committed after it, and what of the first one is in Kafka already is skipped by the reader of the queue.
+ * Wraps Debezium's replication connection to verify the slot and install a {@link LogTap} on the stream. It streams
+ * once, from the stored position. The server sends whole transactions that committed after it, and the publisher skips
+ * rows that are already in Kafka.
  *
- * <p>Debezium's own search for the place to resume is never run. It streams twice, remembers the LSN of every change until the first
- * commit, and cannot begin the second stream while the server is busy with a large transaction of the first.
+ * <p>Debezium's own search for the resume point never runs. That search streams twice and keeps the LSN of every change
+ * up to the first commit in memory. Its second stream cannot start while the server decodes a large transaction for the
+ * first.
  */
 record TappedConnection(ReplicationConnection debezium, ChangeQueue queue, Position from)
         implements ReplicationConnection {
 
     @Override
     public ReplicationStream startStreaming(WalPositionLocator walPosition) {
-        throw new IllegalStateException("streaming begins at a position, always");
+        throw new IllegalStateException("streaming requires a start position");
     }
 
     @Override
     public ReplicationStream startStreaming(Lsn offset, WalPositionLocator walPosition)
             throws SQLException, InterruptedException {
-        // The server writes the values of the stream with the settings of this session.
+        // The server formats streamed values with this session's settings.
         SessionSettings.apply(((JdbcConnection) debezium).connection(), Purpose.ENGINE);
-        // Debezium makes a slot that it does not find, but only now. So the slot is looked at afterwards.
+        // Debezium creates a missing slot in this call and no later, so the slot is verified afterwards.
         debezium.initConnection();
         StreamedSlot.verify(((JdbcConnection) debezium).connection(), from);
         return new Tapped(debezium.startStreaming(offset, walPosition), new LogTap(queue, from.commitLsn()));
     }
 
-    /** Never: a slot that is made now begins behind rows that the engine has not read. */
+    /** Always fails, because a new slot would start after rows that the engine has not read. */
     @Override
     public Optional<SlotCreationResult> createReplicationSlot() {
         throw StreamedSlot.missing(from.slot());
@@ -58,7 +60,8 @@ record TappedConnection(ReplicationConnection debezium, ChangeQueue queue, Posit
 
     @Override
     public void reconnect() {
-        throw new IllegalStateException("a run connects once; Debezium reconnects only after a search");
+        throw new IllegalStateException(
+                "reconnecting is not supported: Debezium needs it only for its resume search, which is disabled");
     }
 
     @Override

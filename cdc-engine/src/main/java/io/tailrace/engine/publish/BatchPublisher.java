@@ -23,27 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is called with each batch of the log: map, skip what Kafka has, write the rest with its position in one transaction, show the
- * position, and only then let it be confirmed to the slot.
+ * Publishes batches of WAL changes to the raw topics, in one Kafka transaction with the new position. Rows that Kafka
+ * already has are skipped. A position may be confirmed to the slot only after the commit, so a crash loses no rows.
  *
- * <p>A transaction takes one batch, or as many as come while a backlog is worked off: each costs the broker as much as a thousand rows, for it
- * touches every partition. Nothing is confirmed before the commit, so a crash in between loses no more than the work.
+ * <p>During a backlog one transaction spans several batches. A transaction touches every partition, so it costs the
+ * broker as much as a thousand rows.
  *
- * <p>The log is read by one thread; {@link #stop} may come from another.
+ * <p>One thread delivers batches; {@link #stop} may be called from another.
  */
 public final class BatchPublisher implements LogStream.ChangeSink {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchPublisher.class);
 
-    /** Fewer in one poll interval are no flood, and go at once. */
+    /** A batch with fewer changes is committed immediately. */
     private static final int FLOWING = 64;
 
-    /**
-     * Rows so old are a backlog. By two clocks, whose difference is known and taken out, but for the first moments of a start.
-     */
+    /** Rows older than this indicate a backlog. Clock skew is corrected, except in the first moments after a start. */
     private static final long BACKLOG_MICROS = 1_000_000;
 
-    /** A reader of committed rows waits no longer for the first of a transaction, while there is a backlog anyway. */
+    /** Limits how long read-committed consumers wait for a transaction during a backlog. */
     private static final long LONGEST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ChangeMapper mapper;
@@ -55,22 +53,21 @@ public final class BatchPublisher implements LogStream.ChangeSink {
     private final BatchWatcher watcher;
     private final LongSupplier nanoTime;
 
-    // Held for a batch, so that a stop can wait for its end instead of breaking its transaction.
+    // Held during a batch, so that a stop can wait for the batch instead of aborting its transaction.
     private final ReentrantLock batch = new ReentrantLock();
     private Open open;
     private volatile boolean stopped;
     private volatile Position committed;
 
     /**
-     * A batch that Kafka has committed.
+     * Statistics of a batch that Kafka has committed.
      *
-     * @param skipped rows that Kafka had already
+     * @param skipped rows that were already in Kafka
      * @param omitted rows that were sent without their payload
-     * @param commits one point for each database transaction
+     * @param commits one location for each database transaction
      */
     public record Batch(int rows, int skipped, int omitted, Duration took, List<LogPoint> commits) {}
 
-    /** The publisher of one run. */
     public BatchPublisher(
             ChangeMapper mapper,
             ResumeCursor cursor,
@@ -100,7 +97,7 @@ public final class BatchPublisher implements LogStream.ChangeSink {
     public boolean take(List<Change> changes) throws InterruptedException {
         batch.lockInterruptibly();
         try {
-            // Once stopped, nothing more is published by this run: what is left comes again to the next one.
+            // After a stop, the next run reads the remaining changes again.
             if (stopped) {
                 return false;
             }
@@ -114,12 +111,12 @@ public final class BatchPublisher implements LogStream.ChangeSink {
             commit();
             return true;
         } catch (RuntimeException e) {
-            // Whatever it is, it must not look like one of Connect's retriable exceptions: Debezium answers those by
-            // dropping the batch for ever.
+            // Wrapped so that it is never one of Connect's retriable exceptions, on which Debezium drops the batch
+            // permanently.
             stopped = true;
-            throw new IllegalStateException("a batch was not published: " + e, e);
+            throw new IllegalStateException("failed to publish a batch: " + e, e);
         } catch (Error e) {
-            // The cursor may be ahead of what was sent.
+            // The cursor may be ahead of the records that were sent.
             stopped = true;
             throw e;
         } finally {
@@ -128,9 +125,9 @@ public final class BatchPublisher implements LogStream.ChangeSink {
     }
 
     /**
-     * Lets a batch that is under way end and publishes none after it.
+     * Waits for the current batch and rejects later ones.
      *
-     * @return whether none is under way any more
+     * @return false if a batch is still in progress after the timeout
      */
     public boolean stop(Duration patience) throws InterruptedException {
         stopped = true;
@@ -141,7 +138,7 @@ public final class BatchPublisher implements LogStream.ChangeSink {
         return true;
     }
 
-    /** Whether more rows are at hand, and none in Kafka would be too late for waiting for them. */
+    /** Whether more rows are expected, and the transaction is young enough to wait for them. */
     private boolean mayGrow() {
         if (open.commits.isEmpty() || nanoTime.getAsLong() - open.began >= LONGEST_NANOS) {
             return false;
@@ -188,7 +185,7 @@ public final class BatchPublisher implements LogStream.ChangeSink {
         watcher.reached(Step.BEFORE_COMMIT, rows);
         producer.commit();
         watcher.reached(Step.AFTER_COMMIT, rows);
-        // Only now: a position that is shown may be confirmed to the slot at once.
+        // Only after the commit: Debezium may confirm this position to the slot immediately.
         committed = after;
         watcher.reached(Step.BEFORE_FLUSH, rows);
     }
@@ -214,7 +211,7 @@ public final class BatchPublisher implements LogStream.ChangeSink {
         report.accept(result);
     }
 
-    /** What was taken since the last commit to Kafka. */
+    /** Statistics of the changes processed since the last Kafka commit. */
     private static final class Open {
 
         final boolean searching;
@@ -244,12 +241,12 @@ public final class BatchPublisher implements LogStream.ChangeSink {
         }
     }
 
-    /** One line for each: every such row is one that somebody will miss. */
+    /** Logs every oversized row, because each needs an operator. */
     private void tellOfCut(RawRecord record) {
 
         LOG.warn(
-                "Row too large for Kafka, sent without its payload, which only its row has: rowId={} topic={} {};"
-                        + " it becomes a dead letter, to be replayed once topics.max-message-bytes is raised",
+                "Row is too large for Kafka and was sent without its payload: rowId={} topic={} {}. It becomes a dead "
+                        + "letter; raise topics.max-message-bytes, then replay it from the table",
                 record.headers().text(HeaderName.CE_ID).orElse(""),
                 record.topic(),
                 record.headers().text(HeaderName.ERROR_MESSAGE).orElse(""));

@@ -14,16 +14,19 @@ import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 
-/** The raw topics and the topic of the positions, as the engine of one configuration uses them. Stateless. */
+/**
+ * Creates, verifies and gives access to the engine's Kafka topics: the two raw topics and the positions topic.
+ * Stateless.
+ */
 public record EngineTopics(TailraceConfig config) {
 
-    /** A broker that is down must show as an outage, and not hold up a call. */
+    /** Short, so that an unreachable broker is reported as an outage and does not block the start. */
     private static final int ADMIN_REQUEST_MS = 5_000;
 
     /** Kafka's ids of the topics; empty for a missing one. */
     public record Ids(String rawEvents, String rawCommands, String positions) {}
 
-    /** Creates and verifies nothing. */
+    /** Looks up the topic ids without creating or verifying the topics. */
     public Ids ids() {
         try (Admin admin = Clients.admin(config.kafka())) {
             return ids(new TopicKeeper(admin, config.kafka().bootstrapServers(), false));
@@ -33,8 +36,8 @@ public record EngineTopics(TailraceConfig config) {
     /**
      * Verifies the topics.
      *
-     * @param create whether missing ones are created
-     * @throws io.tailrace.contract.StartRefused naming what differs
+     * @param create whether to create missing topics
+     * @throws io.tailrace.contract.StartRefused if a topic is missing or misconfigured
      */
     public Ids ensure(boolean create) {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
@@ -53,7 +56,7 @@ public record EngineTopics(TailraceConfig config) {
         return ids.positions().isEmpty() ? Optional.empty() : positions().last();
     }
 
-    /** A producer that has not begun, and so has fenced no other. */
+    /** Creates a producer. It fences no other producer until {@link RawProducer#begin} is called. */
     public RawProducer producer() {
         return new RawProducer(
                 config.kafka(),

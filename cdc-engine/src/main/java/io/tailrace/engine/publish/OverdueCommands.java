@@ -16,15 +16,19 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Sorts the commands of one database transaction that are due at its commit: within each key, by run_at. The sort is stable, and commands
- * without a run_at all have the same one. Every other record keeps its position in its topic. Not thread-safe.
+ * Sorts the commands of one database transaction by {@code run_at} within each key, if they are already due at the
+ * commit. The sort is stable, and commands with the default {@code run_at} compare equal. All other records keep their
+ * order. Not thread-safe.
  */
 final class OverdueCommands {
 
     /** A larger transaction is sorted in parts. */
     private static final long MOST_BYTES = 8L << 20;
 
-    /** A run_at closer to the commit means "now", by one clock or another. Such commands keep their insert order. */
+    /**
+     * A run_at closer to the commit means "now" on the application's or the database's clock. Such commands keep their
+     * insert order.
+     */
     private static final long BACKDATED_MILLIS = 1_000;
 
     private record Entry(RawRecord record, long runAt) {}
@@ -43,7 +47,7 @@ final class OverdueCommands {
 
     /** Buffers a command, and passes any other record on. */
     void add(Captured change, RawRecord record) {
-        // A change of a command must follow its insert.
+        // A control message must follow the insert of its command.
         boolean isRow = change.what() == Captured.What.ROW;
         if (!isRow || change.at().txId() != transaction || bytes >= MOST_BYTES) {
             flush();

@@ -10,17 +10,20 @@ import java.time.Duration;
 import java.util.Optional;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** The positions of a slot in the compacted topic {@code <ns>.positions}: key = slot, value = {@link Position#text()}. */
+/**
+ * Stores a slot's WAL position in the compacted topic {@code <ns>.positions}. The key is the slot name and the value is
+ * {@link Position#text()}.
+ */
 public record PositionTopic(KafkaConfig kafka, String topic, String slot) {
 
-    /** Longer than the transaction timeout of any producer of ours: another slot's engine may have died with one open. */
+    /** Exceeds the producers' transaction timeout, because another slot's engine may have died with an open transaction. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /**
-     * The last one that was committed. Call it after {@code initTransactions()}: before, a commit of the former holder may be under
-     * way.
+     * Reads the last committed position. Call it after {@code initTransactions()}; until then the previous lease holder
+     * may still commit.
      *
-     * @throws StartRefused when there is one that cannot be read
+     * @throws StartRefused if the position cannot be parsed
      */
     public Optional<Position> last() {
 

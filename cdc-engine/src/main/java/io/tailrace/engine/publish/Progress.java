@@ -8,7 +8,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What has come through the log, and when. Health, stall detection and batching decide by it; the metrics only show it. Thread-safe. */
+/**
+ * Tracks how far the engine has read the WAL and when it last received rows and heartbeats. Health checks, stall
+ * detection, batching and metrics read it. Thread-safe.
+ */
 public final class Progress {
 
     private final Clock clock;
@@ -23,13 +26,13 @@ public final class Progress {
     /** When the newest heartbeat was written; 0 if none has arrived. */
     private long heartbeatMicros;
 
-    /** @param slot the last figures from the server */
+    /** @param slot supplies the latest slot statistics from the server */
     public Progress(Clock clock, Supplier<Optional<SlotFigures>> slot) {
         this.clock = clock;
         this.slot = slot;
     }
 
-    /** Sets whether this engine is the one that should stream. One that is not forgets what it has read. */
+    /** Sets whether this engine is expected to stream. Deactivating clears the position and the heartbeat time. */
     public synchronized void active(boolean active) {
         if (!active) {
             activeSinceNanos = Optional.empty();
@@ -58,7 +61,7 @@ public final class Progress {
         positionLsn = Optional.of(commitLsn);
     }
 
-    /** Whether a row or a heartbeat has come through the current run. */
+    /** Whether the current run has received a row or a heartbeat. */
     public synchronized boolean hasArrived() {
         return arrived;
     }
@@ -68,12 +71,12 @@ public final class Progress {
         return positionLsn;
     }
 
-    /** Since anything came through, or since the run began. */
+    /** Time since the last progress, or since the start of the run. */
     public synchronized Duration age() {
         return Duration.ofNanos(System.nanoTime() - progressNanos);
     }
 
-    /** Since the newest heartbeat that came through was written; empty on a standby. */
+    /** Time since the newest received heartbeat was written; empty on a standby. */
     public synchronized Optional<Duration> heartbeatAge() {
         return activeSinceNanos.map(since -> heartbeatMicros == 0
                 ? Duration.ofNanos(System.nanoTime() - since)
@@ -84,7 +87,7 @@ public final class Progress {
         return slot.get();
     }
 
-    /** The database's time, as far as the difference of the two clocks is known. */
+    /** Estimates the database's time from the local clock and the measured skew. */
     public long databaseNowMicros() {
         Duration ahead = slot().map(SlotFigures::clockAhead).orElse(Duration.ZERO);
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(ahead));

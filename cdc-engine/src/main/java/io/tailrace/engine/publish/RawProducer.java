@@ -17,12 +17,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * The transactional producer of one run. Used by one thread at a time, but for {@link #close}, which any thread may call and which
- * ends what is under way.
+ * The transactional Kafka producer that writes raw records and positions. Compression is off unless configured. Not
+ * thread-safe, except that any thread may call {@link #close} to abort a call in progress.
  */
 public final class RawProducer implements AutoCloseable {
 
-    /** Compressed bytes can be more than plain ones, by little. */
+    /** Compression can slightly enlarge data. */
     private static final int COMPRESSION_MARGIN_SHIFT = 7;
 
     /** A stop must not wait for a broker that is down. */
@@ -34,11 +34,11 @@ public final class RawProducer implements AutoCloseable {
     private boolean open;
 
     /**
-     * A producer that has not begun.
+     * Creates the producer without initializing transactions.
      *
-     * @param transactionalId of the slot: whoever takes it fences the one before
-     * @param maxMessageBytes of the raw topics
-     * @param partitions of the raw topics: keys go to these, also after an operator adds some
+     * @param transactionalId one per slot, so that a new producer fences the previous one
+     * @param maxMessageBytes the raw topics' size limit
+     * @param partitions the configured partition count; partitions that an operator adds are not used
      */
     public RawProducer(
             KafkaConfig kafka, String transactionalId, int maxMessageBytes, int partitions, PositionTopic positions) {
@@ -53,9 +53,9 @@ public final class RawProducer implements AutoCloseable {
                 .strip());
         settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, largestRecord(kafka, maxMessageBytes)));
         settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
-        // For full batches. Nothing waits for it: a commit sends all there is.
+        // Fills batches without adding latency, because a commit flushes immediately.
         settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);
-        // An outage is waited out by beginning anew, not within a batch: a stop must not take longer than one attempt.
+        // A long outage fails the batch and restarts the run, so that a stop never waits for more than one attempt.
         settings.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, 60_000);
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
@@ -63,7 +63,7 @@ public final class RawProducer implements AutoCloseable {
         this.producer = Clients.producer(settings);
     }
 
-    /** The largest record that is safe to send: one that the broker refuses would come again for ever. */
+    /** The largest record size that is safe to send. A record that the broker rejects would be retried forever. */
     public static int largestRecord(KafkaConfig kafka, int maxMessageBytes) {
         String compression = kafka.properties().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         return compression.equals("none")
@@ -71,12 +71,12 @@ public final class RawProducer implements AutoCloseable {
                 : maxMessageBytes - (maxMessageBytes >> COMPRESSION_MARGIN_SHIFT);
     }
 
-    /** Fences whoever had the transactional id and ends what it left open, one way or the other. */
+    /** Fences the previous producer and commits or aborts its open transaction. */
     public void begin() {
         producer.initTransactions();
     }
 
-    /** Writes a record in the transaction that is open, or opens one. Failures show at the commit at the latest. */
+    /** Sends a record, starting a transaction if needed. A failure is reported by the commit at the latest. */
     public void send(RawRecord record) {
         open();
         Bytes value = record.value();
@@ -89,20 +89,20 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /**
-     * As Kafka's own clients choose it. They go by the partitions that the topic has at the moment: when some were added, a key would go
-     * on in another one, where it is read before what stands in the first.
+     * Kafka's default partitioning with a fixed partition count. With the current count, adding partitions would move a
+     * key, and its new records could overtake older ones.
      */
     private int partition(byte[] key) {
         return Utils.toPositive(Utils.murmur2(key)) % partitions;
     }
 
-    /** Writes a position in the transaction that is open, or opens one. */
+    /** Sends a position, starting a transaction if needed. */
     void send(Position position) {
         open();
         producer.send(positions.record(position));
     }
 
-    /** Commits what was sent. When it returns, the position and all that was sent before are committed. Any failure ends the run. */
+    /** Commits the transaction. Any failure ends the run. */
     void commit() {
         producer.commitTransaction();
         open = false;
@@ -114,14 +114,14 @@ public final class RawProducer implements AutoCloseable {
         commit();
     }
 
-    /** Writes records that the next run must find to go on behind them: they lead to no position yet. */
+    /** Commits recovered records without a position. An interrupted recovery finds them by reading the topics. */
     public void commit(List<RawRecord> records) {
         open();
         records.forEach(this::send);
         commit();
     }
 
-    /** Writes a position that no row leads to, and the note that says who wanted it so. */
+    /** Commits the position set by a recovery, together with its audit record. */
     public void commit(Position position, ProducerRecord<byte[], byte[]> note) {
         open();
         producer.send(note);
@@ -135,7 +135,10 @@ public final class RawProducer implements AutoCloseable {
         }
     }
 
-    /** Ends it. What is open is aborted at once if the broker answers, else by the next holder of the transactional id. */
+    /**
+     * Aborts an open transaction, so that consumers do not wait for it. If the broker is unreachable, the next producer
+     * aborts it.
+     */
     @Override
     public void close() {
         producer.close(ABORT_PATIENCE);

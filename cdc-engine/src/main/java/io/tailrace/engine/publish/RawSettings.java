@@ -5,12 +5,11 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.capture.CaptureSettings;
 import io.tailrace.engine.capture.SizeLimit;
 
-/** How rows are mapped to raw records: in one place, so that a row gives the same record whichever way it is read. */
+/** Derives {@link CaptureSettings} from the configuration, so that streaming and recovery map a row to the same record. */
 public final class RawSettings {
 
     private RawSettings() {}
 
-    /** In an epoch of the raw topics. */
     public static CaptureSettings of(TailraceConfig config, int epoch) {
         Topics topics = config.topicNames();
         return new CaptureSettings(

@@ -7,32 +7,34 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a stream is new, and the position after it. A run is made to replay everything that committed after {@code
- * P.commitLsn}, from the BEGIN of the first such transaction; of that transaction some rows may be in Kafka already, and only of that
- * one, because a position names one transaction. They are skipped by their place within it.
+ * Tracks the position in the WAL stream and, after a restart, skips the rows that are already in Kafka. The server
+ * resends every transaction that committed after the position's {@code commitLsn}. Only the first of them can be partly
+ * published, because a position names one transaction.
  *
- * <p>Never compare {@code lsn} across transactions: commits rise, the rows of transactions that ran side by side do not. Within one
- * transaction {@code lsn} rises, and rows that share one (COPY, multi-row INSERT) come in the same order every time, so an index tells
- * them apart. {@code txId} has 32 bits, which is enough: it is compared only with the transactions of one resume.
+ * <p>Never compare {@code lsn} across transactions: commit LSNs increase, but the rows of concurrent transactions
+ * interleave. Within a transaction {@code lsn} never decreases. Changes can share an LSN (COPY, multi-row INSERT, a
+ * message and the next row), but their order is fixed, so an index distinguishes them. A 32-bit {@code txId} suffices,
+ * because it is compared only within one resume.
  *
- * <p>Where a crash can fall, and what the next run does (P = last position committed to Kafka; a batch here is what one Kafka transaction holds):
+ * <p>Crash points, where P is the last committed position and P' the position after the current Kafka transaction:
  *
  * <pre>
- * crash                                     Kafka has                next run
- * before or while rows are sent             P, batch aborted         replays after P, the whole batch again
- * after the last send, before the commit    P, batch aborted         the same
- * while the commit is under way             P or P'                  initTransactions() ends it one way or the other, then reads
- *                                                                    the position of whichever it was
- * after the commit, before markProcessed    P', slot at P or older   replays after P'.commitLsn, skips up to P'.lsn and P'.index
- * after markProcessed, before LSN flush     P', slot at P or older   the same
- * after the LSN flush                       P', slot at P'.commitLsn the same
- * server crash, slot goes back              P', slot older than P    the same: the replay begins at P', not at the slot
- * batch ends within a transaction           P' names it              its BEGIN comes again, its rows up to P' are skipped
- * batch ends within the rows of one COPY    P' names its index       the same, by index
- * batch ends at a commit                    P' names no transaction  nothing is skipped
+ * crash                                   Kafka has                  next run
+ * before or while rows are sent           P, batch aborted           reads the whole batch again
+ * after the last send, before the commit  P, batch aborted           the same
+ * during the commit                       P or P'                    initTransactions() commits or aborts, then
+ *                                                                    the resulting position is read
+ * after the commit, before markProcessed  P', slot at P or older     reads from P'.commitLsn, skips up to P'.lsn
+ *                                                                    and P'.index
+ * after markProcessed, before LSN flush   P', slot at P or older     the same
+ * after the LSN flush                     P', slot at P'.commitLsn   the same
+ * server crash moves the slot back        P', slot older than P      the same: it starts at P', not at the slot
+ * batch ends within a transaction         P' names the transaction   reads it from BEGIN, skips rows up to P'
+ * batch ends within the rows of one COPY  P' names the index         the same, by index
+ * batch ends at a commit                  P' names no transaction    skips nothing
  * </pre>
  *
- * <p>Not thread-safe. A cursor that has seen a batch fail is of no further use: the run ends with it.
+ * <p>Not thread-safe. A cursor must not be used after a batch has failed.
  */
 public final class ResumeCursor {
 
@@ -45,14 +47,13 @@ public final class ResumeCursor {
     /** The heartbeat whose older transactions have not all ended yet. */
     private @Nullable LogPoint awaited;
 
-    /** Continues at a position. */
     public ResumeCursor(Position position) {
         this.position = Objects.requireNonNull(position);
         this.searching = position.txId() != Position.NO_TRANSACTION;
         this.txId = Position.NO_TRANSACTION;
     }
 
-    /** Up to and including everything that was taken. */
+    /** The position after the last change passed to this cursor. */
     public Position position() {
         return position;
     }
@@ -63,15 +64,15 @@ public final class ResumeCursor {
     }
 
     /**
-     * Takes the next row or message of a transaction.
+     * Advances to the next row or message of a transaction.
      *
-     * @return true when it is new, false when Kafka has it already
+     * @return true if it is new, false if it is already in Kafka
      */
     public boolean takeRow(long commitBefore, long rowTxId, long rowLsn) {
         return take(commitBefore, rowTxId, rowLsn, false);
     }
 
-    /** The same of a heartbeat, whose loss would be none. */
+    /** Like {@link #takeRow} for a heartbeat, which a failover may lose without harm. */
     public boolean takeHeartbeat(long commitBefore, long itsTxId, long itsLsn) {
         return take(commitBefore, itsTxId, itsLsn, true);
     }
@@ -86,7 +87,7 @@ public final class ResumeCursor {
             return false;
         }
         searching = false;
-        // One in the transaction of a row is part of it, and stands behind the row.
+        // A heartbeat that follows a row in the same transaction counts as a row.
         position = heartbeat && txId != position.txId()
                 ? position.atHeartbeat(commitBefore, txId, lsn, index)
                 : position.atRow(commitBefore, txId, lsn, index);
@@ -94,9 +95,8 @@ public final class ResumeCursor {
     }
 
     /**
-     * Takes a sign that everything up to a commit was passed. While rows may still be skipped it says nothing: such signs come at
-     * any moment, also within the transaction that comes again, and only a row or message of another transaction ends that. One is
-     * never far: every heartbeat is a message in a transaction of its own.
+     * Advances to a commit marker. Markers are ignored while rows may still be skipped, because they can arrive within
+     * the resent transaction. A new row or message ends that phase, at the latest the next heartbeat.
      */
     public void takeCommit(long commitLsn) {
         if (!searching && Lsn.compare(commitLsn, position.commitLsn()) > 0) {
@@ -105,14 +105,14 @@ public final class ResumeCursor {
         }
     }
 
-    /** Notes the commit time of the transaction that was taken last. */
+    /** Records the commit time of the last transaction. */
     void committedAt(long commitMs) {
         position = position.readUpTo(commitMs);
     }
 
     /**
-     * Takes the oldest transaction that was open when a heartbeat was written. If that is younger than an earlier heartbeat, every
-     * transaction that wrote before the earlier one has ended, and has been read.
+     * Records the oldest transaction that was open when a heartbeat was written. If it is newer than an earlier
+     * heartbeat, every transaction that wrote before that heartbeat has ended and has been read.
      */
     void takeOldestOpen(LogPoint heartbeat, long oldestXid) {
         if (awaited != null) {

@@ -1,10 +1,9 @@
 /**
- * From raw records to the raw topics: Kafka transactions with the position in them, one for each batch, or
- * one for many while there is a backlog.
+ * Writes raw records to Kafka, in transactions that include the WAL position.
  *
- * <p>{@link io.tailrace.engine.publish.ResumeCursor} decides what of a batch is new and how far it leads; {@link
- * io.tailrace.engine.publish.BatchPublisher} writes it; {@link io.tailrace.engine.log.CommittedOffsets} shows Debezium nothing
- * but what Kafka has committed, so that the slot can never run ahead of the topics.
+ * <p>{@link io.tailrace.engine.publish.ResumeCursor} decides which changes are new, and {@link
+ * io.tailrace.engine.publish.BatchPublisher} writes them. {@link io.tailrace.engine.log.CommittedOffsets} gives
+ * Debezium only committed positions, so the slot never advances past the topics.
  */
 @NullMarked
 package io.tailrace.engine.publish;

@@ -4,21 +4,20 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What an operator wants.
+ * The options of one {@code engine recover} command.
  *
- * @param way out of the refusal
- * @param dryRun only say what would be published: nothing is written, the slot stays as it is
- * @param since leave out events that were written before; empty: as far back as the raw topics remember
- * @param by who asks, to be kept
- * @param note why, to be kept; may be empty
+ * @param dryRun whether to only report the missing rows, leaving topics and slot unchanged
+ * @param since events written earlier are left out; if empty, the raw topics' retention sets the limit
+ * @param by the operator, for the audit record
+ * @param note the reason, for the audit record; may be empty
  */
 public record Order(Way way, boolean dryRun, Optional<Instant> since, String by, String note) {
 
-    /** Ways out. */
+    /** How a recovery deals with the gap. */
     public enum Way {
-        /** Publish from the tables what the raw topics lack. */
+        /** Publishes the table rows that are missing from the raw topics. */
         FROM_TABLE("from-table"),
-        /** Publish nothing. */
+        /** Continues without the missing rows. */
         ACCEPT_GAP("accept-gap");
 
         private final String text;
@@ -27,7 +26,7 @@ public record Order(Way way, boolean dryRun, Optional<Instant> since, String by,
             this.text = text;
         }
 
-        /** As the option is spelt. */
+        /** The name of the command-line option. */
         public String text() {
             return text;
         }

@@ -15,10 +15,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a recovery as a position, a note in the operations topic and a report.
+ * The result of a recovery, from which the new position, the audit record and the operator's report are built.
  *
- * @param gapTo where the new slot begins
- * @param epochBefore of the records that the raw topics hold or held
+ * @param gapTo the LSN at which the new slot starts
+ * @param epochBefore the raw topics' epoch before the recovery
  */
 record Outcome(
         Order order,
@@ -31,7 +31,10 @@ record Outcome(
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The epoch of the records to come: they must sort behind all that a deleted topic held. */
+    /**
+     * The epoch of new records, which must sort after all records of a deleted topic. It also rises if the position was
+     * lost.
+     */
     int epoch() {
         return standing.topicsWereRemade() ? epochBefore + 1 : epochBefore;
     }
@@ -44,7 +47,7 @@ record Outcome(
         return order.way() == Order.Way.ACCEPT_GAP && standing.isResumable();
     }
 
-    /** Where an engine goes on. */
+    /** The position at which the engine resumes. */
     Position position() {
         if (keepsSlot()) {
             return standing.next().orElseThrow();
@@ -54,7 +57,7 @@ record Outcome(
                 .tiedTo(standing.ties());
     }
 
-    /** For the operations topic. The key is its own: nothing is compacted away. */
+    /** Builds the record for the operations topic. Its key is unique, so compaction never removes it. */
     ProducerRecord<byte[], byte[]> note(String topic, Instant now) {
         ObjectNode json = JSON.createObjectNode();
         json.put("act", "engine recover --" + order.way().text());
@@ -98,12 +101,14 @@ record Outcome(
             gone(both, notes);
             if (both.events().older() > 0) {
                 notes.add(
-                        "%,d events have no record, but are older than what the raw topic remembers: they were most likely published and then deleted from it by retention. They are left alone; --since takes in those that were written from an instant on"
+                        ("%,d events have no record, but are older than the raw topic's retained records. They were probably "
+                                        + "published and have expired, so they are skipped. To publish them, set an earlier time with --since")
                                 .formatted(both.events().older()));
             }
             if (both.commands().underWay() > 0) {
                 notes.add(
-                        "%,d pending commands have no record, but an executor has met them: they wait in the retry topic and are left alone"
+                        ("%,d pending commands have no raw record, but have already reached an executor. They wait in the retry "
+                                        + "topic and are not published again")
                                 .formatted(both.commands().underWay()));
             }
         }
@@ -111,18 +116,19 @@ record Outcome(
             notes.add("the slot is kept: only rows that the publication skipped are left out");
         } else if (order.way() == Order.Way.ACCEPT_GAP) {
             notes.add(
-                    "acts on commands (cancel, reschedule, run now, requeue) committed between %s and %s were not heard by the router: the row holds the truth, but a command that was requeued or moved forward has to be told again"
+                    ("actions on commands (cancel, reschedule, run now, requeue) committed between %s and %s did not reach the"
+                                    + " router. The rows are correct, but repeat the action for each command that was requeued or moved to an "
+                                    + "earlier time")
                             .formatted(standing.gapFrom(), Lsn.text(gapTo)));
         }
         if (epoch() != epochBefore) {
-            notes.add(
-                    "a raw topic was deleted and made again, or nobody can tell: the epoch is %d from now on, it was %d"
-                            .formatted(epoch(), epochBefore));
+            notes.add("a raw topic was recreated, or may have been: the epoch is now %d (previously %d)"
+                    .formatted(epoch(), epochBefore));
         }
         return List.copyOf(notes);
     }
 
-    /** What was deleted from a table before it was read cannot be published, and cannot be counted. */
+    /** Warns that rows deleted before they were captured can be neither published nor counted. */
     private void gone(Report.Compared both, List<String> notes) {
         Optional<Instant> captured =
                 standing.last().map(last -> Instant.ofEpochMilli(last.past().readUpToMs()));
@@ -130,11 +136,12 @@ record Outcome(
         if (captured.isPresent()
                 && oldest.filter(first -> first.isAfter(captured.get())).isPresent()) {
             notes.add(
-                    "the oldest event in the table was written at %s, the last position at %s: rows written in between, if there were any, are no longer in the table and cannot be published"
+                    ("the oldest event in the table was written at %s, and the last position dates from %s. Any rows written "
+                                    + "in between have been deleted and cannot be published")
                             .formatted(oldest.get(), captured.get()));
         }
         if (captured.isEmpty() || oldest.isEmpty()) {
-            notes.add("rows that were deleted from the tables before now, if there were any, cannot be published");
+            notes.add("any rows that were already deleted from the tables cannot be published");
         }
     }
 }

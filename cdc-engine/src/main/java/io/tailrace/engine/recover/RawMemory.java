@@ -28,12 +28,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the raw topics hold of one source, read once to the end that they have when the reading begins. The producer of the engine must
- * have been fenced, so that nothing is added; transactions that are open are waited for. Keeps nothing of a record. Single use.
+ * Scans the raw topics during a recovery to find which rows of a source were already published. It reads up to the end
+ * offsets at the start of the scan, waits for open transactions and keeps no records in memory. The engine's producer
+ * must be fenced first. Single use.
  */
 final class RawMemory {
 
-    /** Longer than the transaction timeout of those who write here. */
+    /** Exceeds the transaction timeout of the raw topics' producers. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private static final int PROGRESS_EVERY = 500_000;
@@ -45,10 +46,10 @@ final class RawMemory {
     private final Consumer<String> progress;
     private final Map<TopicPartition, Long> firstTimestamps = new HashMap<>();
     private final Map<Kind, Long> counts = new EnumMap<>(Kind.class);
-    private long read;
+    private long recordsRead;
     private int highestEpoch = Position.FIRST_EPOCH;
 
-    /** @param comparison is given every record; null if only the epoch is wanted */
+    /** @param comparison receives every record; null if only the epoch is needed */
     RawMemory(TailraceConfig config, @Nullable Comparison comparison, Consumer<String> progress) {
         this.config = config;
         this.ceSource = config.ceSource();
@@ -56,7 +57,7 @@ final class RawMemory {
         this.progress = progress;
     }
 
-    /** Reads those of the raw topics that exist. */
+    /** Scans the raw topics, skipping a missing one. */
     RawMemory read(Ties topics) throws SQLException {
         progress.accept("reading the raw topics to their end");
         if (!topics.rawEvents().isEmpty()) {
@@ -82,9 +83,9 @@ final class RawMemory {
     }
 
     /**
-     * Since when the topic of the events is complete; empty if no record was ever deleted.
+     * Returns the time from which the raw events topic is complete; empty if no record was ever deleted.
      *
-     * @param now stands for a partition that has no records left
+     * @param now the time assumed for a partition that has no records left
      */
     Optional<Instant> completeSince(Instant now) {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
@@ -115,13 +116,13 @@ final class RawMemory {
     }
 
     private void take(ConsumerRecord<byte[], byte[]> record) {
-        if (++read % PROGRESS_EVERY == 0) {
-            progress.accept("read %,d records".formatted(read));
+        if (++recordsRead % PROGRESS_EVERY == 0) {
+            progress.accept("read %,d records".formatted(recordsRead));
         }
         firstTimestamps.putIfAbsent(new TopicPartition(record.topic(), record.partition()), record.timestamp());
         Headers headers = KafkaHeaders.from(record.headers());
         if (!ceSource.equals(headers.text(HeaderName.CE_SOURCE).orElse(""))) {
-            return; // Of another database of this namespace.
+            return; // Belongs to another database of this namespace.
         }
         int epoch = headers.smallNumber(HeaderName.SEQ).orElse(0);
         if (epoch <= HIGHEST_EPOCH) {

@@ -30,34 +30,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a source whose engine refuses back to where an engine can start. The order of the steps is what makes it safe to kill it at
- * any of them and to run it again:
+ * Closes or accepts a gap between the tables and the raw topics, so that a refused engine can start again.
+ *
+ * <p>A recovery can be killed after any step and run again:
  *
  * <pre>
- * step                                          killed after it                  the next run
- * 1 the lease is taken                          nothing has changed              the same again
- * 2 the producer is fenced                      nothing more is written by       the same again
- *                                               whoever held the lease before
- * 3 the raw topics are read to their end        nothing has changed              the same again
- * 4 "a position existed" is noted               a start finds none: refused      the same again
- * 5 the slot is dropped, a new one is made      slot begins behind the           makes it anew, later; what committed in
- *                                               position, or has none: refused   between is in the table and not in the topics
- * 6 rows are published, chunk by chunk          the same; some rows are there    finds them in the topics, publishes the rest
- * 7 the position is written where the slot      done: the engine starts          nothing lacks; a new slot all the same
- *   of step 5 begins, then the stored refusal
- *   is cleared
+ * step                              state after a kill               next recovery
+ * 1 acquire the lease               unchanged                        starts over
+ * 2 fence the producer              previous holder cannot write     starts over
+ * 3 scan the raw topics             unchanged                        starts over
+ * 4 mark the source as started,     engine is refused                starts over
+ *   store a refusal
+ * 5 replace the slot                slot is missing or ahead of the  replaces it again; newer rows are in
+ *                                   position; engine is refused      the new snapshot
+ * 6 publish missing rows in chunks  the same, some rows published    finds those, publishes the rest
+ * 7 commit the new slot's position, done; engine starts              finds nothing missing, but still
+ *   then clear the refusal                                           replaces the slot
  * </pre>
  *
- * <p>Nothing is doubled: the topics are read when nobody else can write to them any more, and what is written in step 6 is found there by
- * the next run. Nothing is lost: what committed before the slot begins is in its snapshot, the rest comes out of the slot.
+ * <p>No row is duplicated: the topics are scanned after fencing, and a later recovery finds the records of step 6. No
+ * row is lost: it is either in the new slot's snapshot or in its stream. Publishing from the tables always replaces the
+ * slot, so there is only one path to test.
  *
- * <p>Not thread-safe; one run for each.
+ * <p>Single use; not thread-safe.
  */
 public final class Recovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-    /** An engine that is refused, started again and refused again holds the lease for a moment each time. */
+    /** A refused engine in a restart loop holds the lease briefly on each attempt. */
     private static final Duration LEASE_PATIENCE = Duration.ofSeconds(10);
 
     private static final Duration LEASE_PAUSE = Duration.ofMillis(200);
@@ -66,9 +67,10 @@ public final class Recovery {
     private static final Duration MARGIN = Duration.ofDays(1);
 
     private static final String BEYOND_RETENTION =
-            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d days."
-                    + " A row of that time without a record may or may not have been published. Choose with --since INSTANT:"
-                    + " the first time doubles no row that was captured, and a day before the second also takes the rows of open transactions";
+            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
+                    + "days. A row of that period without a record may or may not have been published. Choose a limit with "
+                    + "--since INSTANT: the position's time avoids duplicates; one day before the second time also includes the"
+                    + " rows of open transactions";
 
     private final TailraceConfig config;
     private final Order order;
@@ -79,7 +81,7 @@ public final class Recovery {
     private final Source source;
     private final EngineTopics topics;
 
-    /** @param progress is given a line for each step */
+    /** @param progress receives a message for each step */
     public Recovery(TailraceConfig config, Order order, Clock clock, Consumer<String> progress) {
         this.config = config;
         this.order = order;
@@ -92,9 +94,9 @@ public final class Recovery {
     }
 
     /**
-     * Runs the recovery. After a failure of the database or of Kafka it can be run again.
+     * Runs the recovery. It can be repeated after a database or Kafka failure.
      *
-     * @throws StartRefused if an engine runs, a problem is beyond a recovery, or there is no gap to accept
+     * @throws StartRefused if an engine is running, a recovery cannot fix a problem, or there is no gap to accept
      */
     public Report run() throws SQLException {
         try (Lease lease = lease()) {
@@ -109,7 +111,7 @@ public final class Recovery {
             lease.confirm();
             if (!source.freeSlot()) {
                 throw new StartRefused(
-                        "Slot %s is still in use by a backend that does not end. Look at it: SELECT * FROM pg_stat_replication"
+                        "Slot %s is still in use by a backend that could not be terminated. Find it with: SELECT * FROM pg_stat_replication"
                                 .formatted(config.slot()));
             }
             try (RawProducer producer = topics.producer()) {
@@ -159,12 +161,12 @@ public final class Recovery {
             Optional<Instant> since = reach(standing, memory);
             long beginsAt;
             try (NewSlot slot = newSlot(lease)) {
-                progress.accept("comparing the tables with them");
+                progress.accept("comparing the tables with the raw topics");
                 comparison.compare(Optional.of(slot), since);
                 beginsAt = slot.beginsAt();
             }
             Report.Compared compared = compared(memory, comparison);
-            progress.accept("they lack %,d outbox rows and %,d command rows: publishing"
+            progress.accept("publishing %,d missing outbox rows and %,d missing command rows"
                     .formatted(compared.events().lacking(), compared.commands().lacking()));
             Outcome outcome = outcome(standing, memory, beginsAt, compared);
             Republisher republisher = new Republisher(producer, RawSettings.of(config, outcome.epoch()), progress);
@@ -175,12 +177,12 @@ public final class Recovery {
     private Outcome acceptGap(Assessment standing, Lease lease) throws SQLException {
         if (standing.problems().isEmpty()) {
             throw new StartRefused(
-                    "There is no gap to accept: slot %s and its position fit, an engine would start."
+                    "There is no gap to accept: slot %s matches its position, and an engine can start."
                                     .formatted(config.slot())
-                            + " If rows passed while the publication was changed, see: tailrace engine recover --from-table --dry-run");
+                            + " If rows were skipped while the publication was altered, run: tailrace engine recover --from-table --dry-run");
         }
         RawMemory memory = new RawMemory(config, null, progress);
-        // Only the topics can tell the epoch when the position is gone.
+        // Without a position, the epoch must be read from the raw topics.
         if (standing.last().isEmpty()) {
             memory.read(standing.ties());
         }
@@ -202,7 +204,7 @@ public final class Recovery {
                 memory.count(Kind.EVENT), memory.count(Kind.COMMAND), comparison.events(), comparison.commands());
     }
 
-    /** How far back rows and records can be compared: before that, records may have been deleted by retention. */
+    /** The time from which rows are compared with records. Earlier records may have expired. */
     private Optional<Instant> reach(Assessment standing, RawMemory memory) {
         if (order.since().isPresent()) {
             return order.since();
@@ -243,7 +245,10 @@ public final class Recovery {
         }
     }
 
-    /** From here on a start is refused. The slot alone would not ensure it: on a restored database it may begin before the position. */
+    /**
+     * Blocks engine starts, then replaces the slot. The new slot alone would not block them: on a restored database it
+     * may start before the position.
+     */
     private NewSlot newSlot(Lease lease) throws SQLException {
         source.markStarted();
         lease.confirm();
@@ -261,7 +266,7 @@ public final class Recovery {
                 }
                 if (System.nanoTime() - deadline > 0) {
                     throw new StartRefused(
-                            "An engine runs for slot %s (%s). Stop every engine of this slot, those that stand by too: they would take over"
+                            "An engine runs for slot %s (%s). Stop all engines of this slot, including standbys, which would take over"
                                     .formatted(
                                             config.slot(),
                                             Lease.holder(connections, config.slot())

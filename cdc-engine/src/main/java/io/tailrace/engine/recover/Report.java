@@ -5,21 +5,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a recovery found and did.
+ * The summary of a recovery that is shown to the operator.
  *
- * @param order as it was given
- * @param slot whose
- * @param refusals what the engine would have refused for; empty when it would have started
- * @param gapFrom as far as rows were surely captured: an LSN, or words when nobody knows
- * @param gapTo where the new slot begins, an LSN; in a dry run the end of the log
- * @param compared what was compared; empty when nothing was
- * @param publishedEvents records written for outbox rows
- * @param publishedCommands records written for command rows
- * @param publishedActs control records written for pending commands, of which the topics may have heard other things last
- * @param epochBefore of the raw topics
- * @param epoch of the raw topics from now on
- * @param position as it was written; empty in a dry run
- * @param notes what an operator should know, in words
+ * @param refusals why an engine was refused; empty if it would have started
+ * @param gapFrom the LSN up to which rows were certainly captured, or "unknown"
+ * @param gapTo the LSN at which the new slot starts; the end of the WAL in a dry run
+ * @param compared empty if the tables were not compared with the topics
+ * @param publishedActs control records written for pending commands whose last raw record may be outdated
+ * @param epochBefore the raw topics' epoch before the recovery
+ * @param epoch their epoch after it
+ * @param position the new position; empty in a dry run
+ * @param notes warnings for the operator
  */
 public record Report(
         Order order,
@@ -36,6 +32,6 @@ public record Report(
         Optional<String> position,
         List<String> notes) {
 
-    /** Both sides. */
+    /** Record counts of the raw topics and row counts of the tables. */
     public record Compared(long rawEvents, long rawCommands, Comparison.Events events, Comparison.Commands commands) {}
 }

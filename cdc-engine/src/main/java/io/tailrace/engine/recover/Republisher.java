@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Publishes rows from the tables through the mapper that the log's rows take, in Kafka transactions of limited size. Not thread-safe. */
+/**
+ * Publishes the rows that a recovery found missing, in Kafka transactions of limited size. It uses the same mapper as
+ * the WAL stream. Not thread-safe.
+ */
 final class Republisher {
 
     /** A transaction must end long before its timeout. */
@@ -46,7 +49,7 @@ final class Republisher {
     Counts publish(LackingRows rows) throws SQLException {
         long events = rows.events(sink(Columns.named(CapturedColumns.OUTBOX)));
         long commands = rows.commands(sink(Columns.named(CapturedColumns.COMMAND)));
-        // Behind the rows that they may be about.
+        // Control messages must follow the rows that they refer to.
         long acts = rows.controls((xid, micros, values) -> {
             byte[] content = String.valueOf(values[0]).getBytes(StandardCharsets.UTF_8);
             add(Change.message(new LogPoint(0, xid, 0, micros), ChangeMapper.CONTROL_PREFIX, content));

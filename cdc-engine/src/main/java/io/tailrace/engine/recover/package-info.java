@@ -1,9 +1,9 @@
 /**
- * The way back after a refusal that waiting does not mend: the slot is made anew, what the raw topics lack is published from the
- * tables, and the position begins where the new slot begins.
+ * Recovers from a gap in the capture: replaces the slot, publishes the missing rows from the tables and stores the new
+ * slot's position.
  *
- * <p>{@link io.tailrace.engine.recover.Recovery} goes through the steps; {@link io.tailrace.engine.recover.RawMemory} is what the raw
- * topics hold; the comparing is done by the database ({@link io.tailrace.engine.source.Comparison}).
+ * <p>{@link io.tailrace.engine.recover.Recovery} runs the steps. {@link io.tailrace.engine.recover.RawMemory} reads the
+ * raw topics, and {@link io.tailrace.engine.source.Comparison} compares them with the tables inside the database.
  */
 @NullMarked
 package io.tailrace.engine.recover;

@@ -10,13 +10,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The result of the pre-flight, for a start, {@code engine check} and a recovery.
+ * The result of the engine's preflight check: the problems found and the position at which to resume. Used by a start,
+ * {@code engine check} and a recovery.
  *
  * @param last the position in Kafka
- * @param ties the publication and the topics as they are now
- * @param ofSource problems that the database shows by itself
- * @param ofPosition problems that show in the comparison with the position, or because there is none
- * @param next where to continue; present if log, slot and topics fit, whatever the publication has skipped
+ * @param ties the current ids of the publication and the topics
+ * @param ofSource problems of the database alone
+ * @param ofPosition problems caused by a mismatched or missing position
+ * @param next where to resume; present if WAL, slot and topics match, even if the publication skipped rows
  */
 public record Assessment(
         SourceFacts facts,
@@ -43,7 +44,7 @@ public record Assessment(
                 .findFirst();
     }
 
-    /** Whether the slot can be read on from the last position, if a past change of the publication is disregarded. */
+    /** Whether streaming can resume at the last position, disregarding past changes of the publication. */
     public boolean isResumable() {
         return last.isPresent() && next.isPresent() && ofSource.isEmpty();
     }

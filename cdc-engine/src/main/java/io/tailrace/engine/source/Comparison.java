@@ -13,10 +13,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Compares the tables with the records of the raw topics. The records go into a temporary table, so the server sorts them and memory here
- * does not grow with their number. Only temporary tables are written.
+ * Finds the outbox and command rows that have no record in the raw topics. The records are loaded into a temporary
+ * table, so the server sorts them and heap use is constant. Only temporary tables are written.
  *
- * <p>Not thread-safe. Order of use: {@link #add} for every record, {@link #flush}, {@link #compare}, then the results.
+ * <p>Not thread-safe. Call {@link #add} for every record, then {@link #flush} and {@link #compare}, then read the
+ * results.
  */
 public final class Comparison implements AutoCloseable {
 
@@ -26,7 +27,7 @@ public final class Comparison implements AutoCloseable {
             CREATE TEMPORARY TABLE tailrace_record (
                 kind text, id uuid, xid bigint, time_ms bigint, not_before bigint, ord bigint GENERATED ALWAYS AS IDENTITY)""";
 
-    /** The schema of release 0.1.0 has no insert times. */
+    /** The schema of release 0.1.0 has no insert times, so its rows are dated by {@code occurred_at}. */
     private static final String NO_INSERT_TIMES = "(SELECT NULL::uuid, now(), now() WHERE false)";
 
     /** Each event with its insert time. Rows with the same id and occurred_at are paired with their times, latest first. */
@@ -39,9 +40,10 @@ public final class Comparison implements AutoCloseable {
                            FROM %s d (id, occurred_at, inserted_at)) d USING (id, occurred_at, nth)""";
 
     /**
-     * The events of one id form two groups: those that the comparison reaches, and older ones, whose records may have expired. A record counts
-     * for the group that has its transaction or, after a recovery, its time. Otherwise it counts for the latest group that was inserted
-     * before its commit. A record that is a day older than the only group belongs to a deleted row. The first rows of a group have the records.
+     * The events of one id form two groups: those in the compared period, and older ones, whose records may have
+     * expired. A record is assigned to the group with its transaction id or, after a recovery, its time. Otherwise it
+     * is assigned to the latest group inserted before its commit. A record that is a day older than the only group
+     * belongs to a deleted row. Within a group, records are matched to the earliest rows.
      */
     private static final String LACKING_EVENTS = """
             CREATE TEMPORARY TABLE tailrace_lacking_event AS
@@ -71,26 +73,24 @@ public final class Comparison implements AutoCloseable {
     private final TableNames tables;
     private final List<Published> buffer = new ArrayList<>();
 
-    /** A record of a raw topic, by its headers. Times are milliseconds since 1970. */
+    /** The identifying headers of a raw record. Times are milliseconds since 1970. */
     public record Published(Kind kind, UUID id, long xid, long timeMs, long notBeforeMs) {}
 
     /**
-     * Outbox rows and raw records.
+     * Counts of outbox rows.
      *
-     * @param inTable rows that the table holds
-     * @param lacking of these, rows that have no record in the topic and will get one
-     * @param older of these, rows that have no record in the topic and are older than the comparison reaches
-     * @param oldest when the oldest row was written; empty when there is none
+     * @param lacking rows without a record, which will be published
+     * @param older rows without a record that predate the compared period
+     * @param oldest insert time of the oldest row; empty if there is none
      */
     public record Events(long inTable, long lacking, long older, Optional<Instant> oldest) {}
 
     /**
-     * Command rows and raw records.
+     * Counts of command rows.
      *
-     * @param pending rows that wait to be run
-     * @param lacking of these, rows that have no record in the topic and will get one
-     * @param underWay pending rows without a record that an executor has met already: their wake-up is not the raw topic's
-     * @param settled rows without a record that are completed, dead or cancelled: nothing is left to run
+     * @param lacking pending rows without a record, which will be published
+     * @param underWay pending rows without a record that already reached an executor, and so need no raw record
+     * @param settled completed, dead or cancelled rows without a record
      */
     public record Commands(long pending, long lacking, long underWay, long settled) {}
 
@@ -116,14 +116,15 @@ public final class Comparison implements AutoCloseable {
                 throw failed;
             }
             StartRefused refused = new StartRefused(
-                    "The role of source.user may not do what recovery needs (%s). Run, as an administrator: GRANT SELECT ON %s TO <role>; GRANT TEMPORARY ON DATABASE %s TO <role>"
+                    ("The role of source.user lacks a privilege that recovery needs (%s). Run, as an administrator: GRANT "
+                                    + "SELECT ON %s TO <role>; GRANT TEMPORARY ON DATABASE %s TO <role>")
                             .formatted(failed.getMessage(), both, TableNames.quoted(expected.database())));
             refused.initCause(failed);
             throw refused;
         }
     }
 
-    /** Takes a record. The records of one row must come in their order. */
+    /** Adds a record. The records of one row must be added in topic order. */
     public void add(Published record) throws SQLException {
         buffer.add(record);
         if (buffer.size() == BATCH) {
@@ -131,7 +132,10 @@ public final class Comparison implements AutoCloseable {
         }
     }
 
-    /** Call it before the slot is created: what this session writes later is not in the slot's snapshot. */
+    /**
+     * Writes the buffered records. Call it before the slot is created, because later writes are not in the slot's
+     * snapshot.
+     */
     public void flush() throws SQLException {
         Sql.run(
                 connection,

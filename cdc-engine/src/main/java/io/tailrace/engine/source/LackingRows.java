@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what a {@link Comparison} found missing, with values in the form that the log gives them. Each method returns its number of rows. */
+/**
+ * Reads the rows that a {@link Comparison} found missing from the raw topics. Values have the same form as in the WAL
+ * stream. Each method returns the number of rows read.
+ */
 public record LackingRows(Connection connection, TableNames tables) {
 
     /** Each row may hold a payload of a megabyte. */
@@ -28,7 +31,7 @@ public record LackingRows(Connection connection, TableNames tables) {
             ORDER BY CASE WHEN t.run_at < min(t.created_at) OVER tx - interval '1 s' THEN min(t.created_at) OVER tx
                 ELSE greatest(t.run_at, t.created_at) END, t.run_at, written, t.id""";
 
-    /** A requeue shows in the row: it resets the attempts and leaves the last error. */
+    /** A requeued command is recognized by zero attempts together with a last error. */
     private static final String CONTROLS = """
             WITH told AS (SELECT DISTINCT ON (id) id, not_before FROM tailrace_record WHERE kind <> 'EVENT' ORDER BY id, ord DESC),
             pending AS (
@@ -45,7 +48,7 @@ public record LackingRows(Connection connection, TableNames tables) {
              WHERE c.place IS NOT NULL OR told.not_before <> c.due
              ORDER BY c.place, greatest(c.run_at, c.created_at), c.id""";
 
-    /** Takes one row at a time. */
+    /** Receives one row at a time. */
     public interface Sink {
         /**
          * @param xid the transaction that wrote the row's current version
@@ -55,13 +58,13 @@ public record LackingRows(Connection connection, TableNames tables) {
         void take(long xid, long micros, @Nullable Object[] values);
     }
 
-    /** In the order of their insert. */
+    /** Reads the missing events in insert order. */
     public long events(Sink sink) throws SQLException {
         String columns = selectList(CapturedColumns.OUTBOX, "occurred_at");
         return read(EVENTS.formatted(columns, tables.qualified(tables.outbox())), CapturedColumns.OUTBOX, sink);
     }
 
-    /** In the order in which they fall due. */
+    /** Reads the missing pending commands that have not reached an executor, ordered by due time. */
     public long commands(Sink sink) throws SQLException {
         String columns = selectList(CapturedColumns.COMMAND, "created_at");
         return read(
@@ -69,8 +72,9 @@ public record LackingRows(Connection connection, TableNames tables) {
     }
 
     /**
-     * The control messages that the topic may have missed, each as one text. A pending command gets one if an executor has met it, or if its
-     * last record has another due time. A router that knows the turn ignores the message.
+     * Derives from the rows the control messages that may have been lost, each as one JSON string. A pending command
+     * gets one if it has reached an executor, or if its last record has a different due time. A router that already
+     * knows the revision ignores the message.
      */
     public long controls(Sink sink) throws SQLException {
         return read(

@@ -20,22 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The right to stream from a slot: a session advisory lock on the source database. Whoever has not got it touches nothing, neither
- * the slot nor the transactional id, because {@code initTransactions()} without it would fence the healthy holder.
+ * The exclusive right to stream from a replication slot, held as a session advisory lock in the source database. An
+ * engine without the lease must use neither the slot nor the transactional id, because {@code initTransactions()} would
+ * fence the holder.
  *
- * <p>The lock ends with its session, and the session ends by itself: the server drops it when it has been idle for {@link
- * #IDLE_LIMIT}, and the holder speaks every {@link #PING_INTERVAL}. So a holder that is stopped, or whose network is gone, loses the
- * lease within {@link #IDLE_LIMIT} although its TCP connection still looks alive to the server. When it wakes up it finds out at the
- * next ping; until then it can do no harm, because its successor has fenced its producer and ended its stream.
+ * <p>The server ends the session, and with it the lock, after {@link #IDLE_LIMIT} without activity. The holder pings
+ * every {@link #PING_INTERVAL}. A paused or disconnected holder therefore loses the lease even if its TCP connection
+ * looks alive, and notices at its next ping. Until then it is harmless, because its successor has fenced its producer
+ * and terminated its stream.
  *
  * <p>Thread-safe.
  */
 public final class Lease implements AutoCloseable {
 
-    /** A holder that has been silent for so long has lost it. */
+    /** The lease expires after this time without a ping. A shorter lease would be lost in JVM pauses. */
     public static final Duration IDLE_LIMIT = Duration.ofSeconds(15);
 
-    /** Several of them fit into the limit, so that one slow answer costs nothing. */
+    /** Several pings fit into the timeout, so one slow response does not lose the lease. */
     static final Duration PING_INTERVAL = Duration.ofSeconds(3);
 
     private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
@@ -52,8 +53,8 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * One who asks for the lease, again and again, over one session: a standby may ask often without a new session each time. It
-     * does not wait in the server's queue for the lock, because a statement that waits holds back vacuum. Used by one thread.
+     * Polls for the lease over one reused session. It does not block on the lock, because a waiting statement holds
+     * back vacuum. Not thread-safe.
      */
     public static final class Candidate implements AutoCloseable {
 
@@ -61,17 +62,15 @@ public final class Lease implements AutoCloseable {
         private final String slot;
         private @Nullable Connection kept;
 
-        /** A candidate that has not asked yet. */
         public Candidate(SourceConnections connections, String slot) {
             this.connections = Objects.requireNonNull(connections);
             this.slot = Objects.requireNonNull(slot);
         }
 
         /**
-         * Takes the lease if nobody has it.
+         * Acquires the lease if it is free.
          *
-         * @return the lease, or empty when another session holds it
-         * @throws SQLException when the database cannot be asked
+         * @return empty if another session holds the lease
          */
         public Optional<Lease> tryTake() throws SQLException {
             Connection session = kept;
@@ -79,15 +78,15 @@ public final class Lease implements AutoCloseable {
                 try {
                     return tryTake(session);
                 } catch (SQLException ended) {
-                    // One that stood still for a while has lost its session; that says nothing of the server.
-                    LOG.debug("A candidate's session has ended: slot={}", slot, ended);
+                    // The session may have timed out while this process was paused, so try a new one.
+                    LOG.debug("The session that polls for the lease has ended; reconnecting: slot={}", slot, ended);
                     close();
                 }
             }
             session = connections.sql("tailrace-lease-" + slot);
             kept = session;
             try {
-                // Both before the lock: there must be no moment at which it is held without an end.
+                // Set before locking, so that the lock is never held without a timeout.
                 Sql.run(
                         session,
                         "SET idle_session_timeout = " + IDLE_LIMIT.toMillis() + "; SET statement_timeout = 10000");
@@ -108,14 +107,14 @@ public final class Lease implements AutoCloseable {
             if (!Sql.isTrue(session, "SELECT pg_try_advisory_lock(?)", key(slot))) {
                 return Optional.empty();
             }
-            // The session is the lease's from here on, and is given back last, when all else has stopped.
+            // The lease now owns the session, and closes it only after everything else has stopped.
             kept = null;
             connections.keep(session);
             return Optional.of(new Lease(session, slot));
         }
     }
 
-    /** Who holds the lease of a slot, in words; empty when nobody does, or when this role may not see it. */
+    /** Describes the session that holds a slot's lease; empty if there is none or this role may not see it. */
     public static Optional<String> holder(SourceConnections connections, String slot) throws SQLException {
         String query = """
                 SELECT format('PostgreSQL backend %s, a client at %s, connected since %s',
@@ -130,37 +129,37 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    /** Completes with the cause when the lease is lost; never when it is given back. */
+    /** Completes with the cause when the lease is lost. Does not complete on {@link #close}. */
     public CompletionStage<Throwable> lost() {
         return lost;
     }
 
     /**
-     * Asks the database whether it is still ours; for the moment before something that would disturb another holder.
+     * Verifies that the lease is still held. Call it just before an action that would disturb another holder.
      *
-     * @throws SQLException when it is not, or nobody answers
+     * @throws SQLException if the lease is lost or the database does not respond
      */
     public void confirm() throws SQLException {
 
-        // The session is the lease: if the server ended it, this fails.
+        // The lock is held as long as the session is alive.
         Sql.run(connection, "SELECT 1");
     }
 
-    /** Gives it back; the lock is free when this returns, or soon after if the database does not answer. */
+    /** Releases the lease. If the database is unreachable, the lease expires instead. */
     @Override
     public void close() {
         pinger.shutdownNow();
         SourceConnections.closeQuietly(connection);
     }
 
-    /** The lock's number: the same for every engine of the slot. Advisory locks, like slots, belong to one database. */
+    /** The advisory lock key, which all engines of a slot share. Advisory locks, like slots, belong to one database. */
     static long key(String slot) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256")
                     .digest(("tailrace engine lease " + slot).getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(hash).getLong();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Checks that the log and the slot of a server continue a position. Pure. */
+/**
+ * Checks that a server's WAL and slot continue from the stored position without a gap. Detects another cluster, a
+ * restore, a failover that lost rows, and a moved or dropped slot. Does no I/O.
+ */
 record LogRules(String slotName) {
 
     List<Problem> problems(SourceFacts facts, Position position) {
@@ -20,7 +23,7 @@ record LogRules(String slotName) {
             return List.of(
                     refusal("This is another database cluster: its system id is %s, the last position was taken on %s."
                                     .formatted(facts.systemId(), position.systemId())
-                            + " LSNs of two clusters do not compare, so only the rows themselves tell what the raw topics lack."
+                            + " LSNs of different clusters are not comparable, so missing rows can be found only from the tables."
                             + WayOut.since(Lsn.text(known) + " of the other cluster", facts.flushLsn())
                             + WayOut.or("connect to the cluster you meant")));
         }
@@ -31,25 +34,25 @@ record LogRules(String slotName) {
         Optional<Slot> slot = facts.slot();
         if (slot.isEmpty()) {
             problems.add(refusal(
-                    "Slot %s is gone. Rows committed after %s were captured by nobody; they are still in the tables. A new slot alone would leave that gap."
+                    ("Slot %s is gone. Rows committed after %s were not captured; they are still in the tables. A new slot "
+                                            + "alone would leave that gap.")
                                     .formatted(slotName, Lsn.text(known))
                             + WayOut.of(known, facts.flushLsn())));
         } else if (Lsn.compare(slot.get().confirmedLsn(), known) > 0) {
             long confirmed = slot.get().confirmedLsn();
             problems.add(refusal(
-                    "Slot %s is confirmed up to %s, the last position in Kafka is %s: somebody moved or re-created the slot."
+                    "Slot %s is confirmed up to %s, but the last position in Kafka is %s: the slot was advanced or recreated."
                                     .formatted(slotName, Lsn.text(confirmed), Lsn.text(known))
-                            + " Rows committed between %s and %s were captured by nobody; they are still in the tables."
+                            + " Rows committed between %s and %s were not captured; they are still in the tables."
                                     .formatted(Lsn.text(known), Lsn.text(confirmed))
                             + WayOut.of(known, confirmed)));
         }
         if (problems.isEmpty() && !facts.inRecovery() && Lsn.compare(known, facts.flushLsn()) > 0) {
-            // The log grows on, and once it is beyond the position nothing tells the two apart any more.
+            // Stored as a gap, because the restore becomes undetectable once the WAL grows past the position.
             problems.add(gap(
-                    "The last position in Kafka is %s, but the log of the database ends at %s: it was restored from a backup."
+                    "The last position in Kafka is %s, but the WAL of the database ends at %s: it was restored from a backup."
                                     .formatted(Lsn.text(known), Lsn.text(facts.flushLsn()))
-                            + " New rows would be taken for old ones and skipped; rows that the database has forgotten are in the"
-                            + " raw topics."
+                            + " New rows would be skipped as already published, and the raw topics may contain rows that the database has lost."
                             + WayOut.of(facts.flushLsn(), known)));
         }
         String stored = facts.owner().map(Owner::refusal).orElse("");
@@ -70,7 +73,8 @@ record LogRules(String slotName) {
         Optional<Long> end = endOf(position.timeline(), facts);
         if (end.isEmpty()) {
             problems.add(refusal(
-                    "The database is on timeline %d, which does not descend from timeline %d of the last position (%s): the same log was continued twice, and this is the other continuation."
+                    ("The database is on timeline %d, which does not descend from timeline %d of the last position (%s): its "
+                                            + "history has diverged from that of the captured server.")
                                     .formatted(facts.timeline(), position.timeline(), Lsn.text(known))
                             + WayOut.since(Lsn.text(known) + " of timeline " + position.timeline(), facts.flushLsn())
                             + WayOut.or("connect to the server you meant")));
@@ -78,14 +82,14 @@ record LogRules(String slotName) {
             problems.add(refusal(
                     "The database left timeline %d at %s, before the last position in Kafka (%s): rows after that are in the"
                                     .formatted(position.timeline(), Lsn.text(end.get()), Lsn.text(known))
-                            + " raw topics although this database has forgotten them."
+                            + " raw topics although this database has lost them."
                             + WayOut.of(end.get(), known)));
         }
     }
 
     /**
-     * A promoted standby may lack the last heartbeats. If it has everything that had rows, nothing is lost: the log goes on where the
-     * timelines part.
+     * Moves the position back to the timeline switch if a promoted standby lacks only heartbeats. No rows are lost in
+     * that case.
      */
     static Position withoutHeartbeatsOfThePast(SourceFacts facts, Position last) {
         long rows = last.rowsLsn();
@@ -107,7 +111,10 @@ record LogRules(String slotName) {
                 .findAny();
     }
 
-    /** The log holds the rows of a transaction before its commit, so a copy can have the rows alone. */
+    /**
+     * A transaction's rows precede its commit in the WAL, so a copy of the database can have the rows without the
+     * commit.
+     */
     private static boolean lacksCommit(SourceFacts facts, Position position) {
 
         // On the same timeline a commit that waits for a synchronous standby is still in progress.

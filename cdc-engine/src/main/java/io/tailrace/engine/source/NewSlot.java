@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A slot that was just made in the place of another, with the snapshot that belongs to it: what committed before {@link #beginsAt()} is
- * in the snapshot, what commits after it comes out of the slot, and nothing is in both. The snapshot can be taken up by another session
- * while this is open.
+ * A replication slot recreated by a recovery, with its exported snapshot. Transactions that committed before {@link
+ * #beginsAt()} are in the snapshot and later ones in the stream, never in both. Another session can import the snapshot
+ * until this object is closed.
  */
 public record NewSlot(Connection connection, long beginsAt, String snapshot) implements AutoCloseable {
 
     /**
-     * Drops the slot of this name, if there is one, and makes it anew. Waits for the transactions that are open.
+     * Drops the slot if it exists and creates it again. Blocks until the open transactions have ended.
      *
-     * @param progress hears for which ones it waits
-     * @throws SQLException when the slot is in use, or the server refuses
+     * @param progress receives the transactions that are waited for
+     * @throws SQLException if the slot is in use or the server rejects the command
      */
     public static NewSlot replace(SourceConnections connections, String slot, Consumer<String> progress)
             throws SQLException {
@@ -64,15 +64,15 @@ public record NewSlot(Connection connection, long beginsAt, String snapshot) imp
         }
     }
 
-    /** Gives up the snapshot; who has taken it up keeps it, and the slot stays. */
+    /** Ends the snapshot export. The slot remains, and a session that imported the snapshot keeps it. */
     @Override
     public void close() throws SQLException {
         connection.close();
     }
 
-    /** A slot begins where no transaction is open that began before it: one that was prepared and forgotten too, in any database. */
+    /** Describes the transactions that slot creation waits for, including prepared ones, in any database. */
     private static List<String> openTransactions(Connection sql) throws SQLException {
-        // When it began is told to its own role and to those who may read all statistics.
+        // xact_start is visible only to the same role and to members of pg_read_all_stats.
         String query = """
                 SELECT format('transaction of backend %s (%s, user %s)%s', pid, application_name, usename, ', open since ' || xact_start),
                        xact_start AS began

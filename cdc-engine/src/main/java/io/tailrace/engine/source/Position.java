@@ -6,25 +6,24 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 /**
- * How far the rows of a source are in Kafka. Written in the same Kafka transaction as the rows, so it is never ahead of them nor
- * behind.
+ * The point in the WAL up to which a source's rows have been published to Kafka. It is committed in the same Kafka
+ * transaction as the rows, so the two always agree.
  *
- * <p>Everything up to {@code commitLsn} is in Kafka. Of the transaction {@code txId}, which commits after it, the rows up to and
- * including {@code lsn} and {@code index} are too. Only commit LSNs rise from one transaction to the next; {@code lsn} says nothing
- * outside its own transaction.
+ * <p>Everything up to {@code commitLsn} is published. So are the rows of the next transaction, {@code txId}, up to and
+ * including {@code lsn} and {@code index}. Only commit LSNs increase across transactions; {@code lsn} is meaningful
+ * only within its transaction.
  *
- * @param systemId of the database cluster, as {@code IDENTIFY_SYSTEM} gives it
- * @param timeline on which the LSNs were seen
- * @param slot that they were read from
- * @param epoch of the raw topics, goes into {@code tailrace-seq}
- * @param commitLsn end of the last commit that was seen before the current transaction
- * @param txId the current transaction, 32 bits; {@value #NO_TRANSACTION} when none has begun since that commit
- * @param lsn of the last row or message of that transaction
- * @param index of that row among those of the transaction that share its LSN, from 0: the rows of one COPY or multi-row INSERT do
- * @param rowsLsn after this commit no row was read, only heartbeats; {@value #UNKNOWN_LSN} when the last rows belong to a transaction
- *     whose commit was not seen yet, or when that was not noted
- * @param past what a recovery or a failover needs to know of the log before it
- * @param ties what it holds for, beside the database
+ * @param systemId the cluster's id from {@code IDENTIFY_SYSTEM}
+ * @param timeline the timeline of the LSNs
+ * @param epoch the raw topics' epoch, written to {@code tailrace-seq}
+ * @param commitLsn end of the last commit before the current transaction
+ * @param txId 32-bit id of the current transaction; {@value #NO_TRANSACTION} if none has started since that commit
+ * @param lsn LSN of that transaction's last published row or message
+ * @param index zero-based index of that row among those with the same LSN, as in a COPY or multi-row INSERT
+ * @param rowsLsn the commit after which only heartbeats were read; {@value #UNKNOWN_LSN} if the commit of the last rows
+ *     has not been read or recorded
+ * @param past details needed after a gap or a failover
+ * @param ties the publication and topics for which this position is valid
  */
 public record Position(
         String systemId,
@@ -39,45 +38,39 @@ public record Position(
         Past past,
         Ties ties) {
 
-    /** No transaction has this id. */
     public static final long NO_TRANSACTION = 0;
 
-    /** Nothing stands there. */
     public static final long UNKNOWN_LSN = 0;
 
-    /** Of the first rows of a source. */
     public static final int FIRST_EPOCH = 1;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * What a position is tied to, by the ids that server and broker gave: what is dropped and made again under the same name has
-     * another one, and another history. Empty where it was not noted.
+     * The ids of the publication and raw topics for which a position is valid. They reveal an object that was recreated
+     * under the same name. A value is empty if it was not recorded.
      *
-     * @param publication the log before it was made cannot be read through it
-     * @param rawEvents the topic that holds the rows up to the position
-     * @param rawCommands the same for commands
-     * @param publicationVersion changes whenever the publication or its list of tables is altered
-     * @param refusal why the publication may have skipped rows; only a recovery clears it
+     * @param publication a publication cannot decode WAL written before its creation
+     * @param publicationVersion changes whenever the publication or its table list is altered
+     * @param refusal why the publication may have skipped rows. Only a recovery clears it; release 0.1.0 ignores it.
      */
     public record Ties(
             String publication, String rawEvents, String rawCommands, String publicationVersion, String refusal) {
 
-        /** Of positions that were written before ids were noted. */
+        /** For positions that were written without ids. */
         public static final Ties UNKNOWN = new Ties("", "", "");
 
-        /** Without a refusal, to a publication of any version. */
+        /** Creates ids with no refusal that match any version of the publication. */
         public Ties(String publication, String rawEvents, String rawCommands) {
             this(publication, rawEvents, rawCommands, "", "");
         }
 
-        /** The same with a refusal that only a recovery takes away. */
         public Ties refused(String reason) {
             return new Ties(publication, rawEvents, rawCommands, publicationVersion, reason);
         }
     }
 
-    /** A row or message within its transaction. */
+    /** Identifies a row or message within its transaction. */
     public record Row(long txId, long lsn, int index) {
 
         public static final Row NONE = new Row(NO_TRANSACTION, 0, 0);
@@ -90,16 +83,17 @@ public record Position(
     }
 
     /**
-     * Times are milliseconds since 1970 by the database's clock, and 0 if unknown.
+     * Details of the WAL already read, needed by a recovery or after a failover. Times are milliseconds since 1970 by
+     * the database's clock, and 0 if unknown.
      *
      * @param readUpToMs commit time of the last transaction that was read
      * @param openSinceMs no unread transaction wrote before this time
-     * @param beforeFailover the last row that was published on an earlier timeline. If its transaction was prepared and the failover lost
-     *     the commit, it can be committed again behind other transactions.
+     * @param beforeFailover the last row published on an earlier timeline. If its transaction was prepared and the
+     *     failover lost the commit, it can commit again after other transactions.
      */
     public record Past(long readUpToMs, long openSinceMs, Row beforeFailover) {}
 
-    /** One that is tied to nothing yet. */
+    /** Creates a position without history or resource ids. */
     public Position(
             String systemId, int timeline, String slot, int epoch, long commitLsn, long txId, long lsn, int index) {
         this(
@@ -116,22 +110,22 @@ public record Position(
                 Ties.UNKNOWN);
     }
 
-    /** Where a slot begins that nothing was read from yet. */
+    /** Returns the position at the start of a slot that has not been read yet. */
     public static Position seed(String systemId, int timeline, String slot, long commitLsn) {
         return new Position(systemId, timeline, slot, FIRST_EPOCH, commitLsn, NO_TRANSACTION, 0, 0);
     }
 
-    /** The same with nothing seen since a later commit. */
+    /** Returns a copy at the end of the given commit. */
     public Position atCommit(long laterCommitLsn) {
         return at(laterCommitLsn, NO_TRANSACTION, 0, 0, rowsUpTo(laterCommitLsn));
     }
 
-    /** The same with a later row, or message that matters, seen. */
+    /** Returns a copy at a row, or at a message other than a heartbeat. */
     public Position atRow(long commitBefore, long rowTxId, long rowLsn, int rowIndex) {
         return at(commitBefore, rowTxId, rowLsn, rowIndex, UNKNOWN_LSN);
     }
 
-    /** The same with a later heartbeat seen: whatever had rows was committed before it. */
+    /** Returns a copy at a heartbeat. All rows read so far were committed before it. */
     public Position atHeartbeat(long commitBefore, long itsTxId, long itsLsn, int itsIndex) {
         return at(commitBefore, itsTxId, itsLsn, itsIndex, rowsUpTo(commitBefore));
     }
@@ -144,13 +138,13 @@ public record Position(
         return new Position(systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, past, ties);
     }
 
-    /** The same on the timeline of a promoted standby. */
+    /** Returns a copy on the given timeline, as after the promotion of a standby. */
     public Position onTimeline(int newTimeline) {
         Past next = newTimeline != timeline && isInRows() ? new Past(past.readUpToMs, past.openSinceMs, row()) : past;
         return new Position(systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, next, ties);
     }
 
-    /** Whether it lies in a transaction with rows whose commit was not read yet. */
+    /** Whether the position is inside a transaction with rows whose commit has not been read yet. */
     boolean isInRows() {
         return txId != NO_TRANSACTION && rowsLsn == UNKNOWN_LSN;
     }
@@ -160,17 +154,16 @@ public record Position(
         return new Row(txId, lsn, index);
     }
 
-    /** The same, tied to what is there now. */
     public Position tiedTo(Ties known) {
         return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, past, known);
     }
 
-    /** The same with the commit time of the last transaction that was read. */
+    /** Returns a copy with the commit time of the last transaction that was read. */
     public Position readUpTo(long commitMs) {
         return with(new Past(commitMs, past.openSinceMs, past.beforeFailover));
     }
 
-    /** The same, once every transaction that wrote before this time has been read. */
+    /** Returns a copy which records that every transaction that wrote before this time has been read. */
     public Position openSince(long timeMs) {
         return with(new Past(past.readUpToMs, timeMs, past.beforeFailover));
     }
@@ -185,12 +178,11 @@ public record Position(
         return new Position(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, other, ties);
     }
 
-    /** The same in a later epoch. */
     public Position inEpoch(int laterEpoch) {
         return new Position(systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, past, ties);
     }
 
-    /** The value of the position record: JSON, LSNs as PostgreSQL prints them. */
+    /** Serializes the position as JSON, with LSNs in PostgreSQL's text format. */
     public String text() {
         ObjectNode json = JSON.createObjectNode();
         json.put("systemId", systemId);
@@ -232,9 +224,9 @@ public record Position(
     }
 
     /**
-     * Reads {@link #text()}; keys that a later version adds are passed over.
+     * Parses the output of {@link #text()}. Unknown keys from later versions are ignored.
      *
-     * @throws IllegalArgumentException when the text is no position
+     * @throws IllegalArgumentException if the text is not a valid position
      */
     public static Position parse(String text) {
         try {
@@ -260,7 +252,7 @@ public record Position(
                             json.path("publicationVersion").asText(""),
                             json.path("refusal").asText("")));
         } catch (JsonProcessingException notJson) {
-            throw new IllegalArgumentException("'" + text + "' is no position", notJson);
+            throw new IllegalArgumentException("'" + text + "' is not a valid position", notJson);
         }
     }
 
@@ -274,7 +266,7 @@ public record Position(
     private static JsonNode required(JsonNode json, String key) {
         JsonNode value = json.get(key);
         if (value == null || !value.isValueNode() || value.isNull()) {
-            throw new IllegalArgumentException("'" + json + "' is no position: it has no " + key);
+            throw new IllegalArgumentException("'" + json + "' is not a valid position: missing field " + key);
         }
         return value;
     }

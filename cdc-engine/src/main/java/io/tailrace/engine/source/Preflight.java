@@ -11,38 +11,31 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether streaming from a source would lose or double rows. Pure: facts in, problems out. Debezium and the server report next to
- * none of this: {@code START_REPLICATION} says nothing of a slot that was moved, nor of a table that the publication lost.
- *
- * @param namespace of this engine
- * @param database that it reads
- * @param slotName of this engine
- * @param publicationName of this engine
- * @param tables that must be published
+ * Checks before an engine starts whether streaming from the database would lose or duplicate rows. Debezium and the
+ * server detect few of these cases: {@code START_REPLICATION} reports neither an advanced slot nor a table removed from
+ * the publication. Does no I/O; the components are the engine's configured names.
  */
 public record Preflight(String namespace, String database, String slotName, String publicationName, TableNames tables) {
 
     private static final String MIGRATE = "Run: tailrace db migrate";
 
-    /** Where rows may be missing even after a problem is no longer visible. */
+    /** The kind of gap that remains after a problem is no longer visible. */
     public enum Gap {
-        /** Nowhere, or the problem stays visible until a recovery. */
+        /** No gap, or the problem stays visible until a recovery. */
         NONE,
         /** The publication skipped rows. Stored with the position. */
         PUBLICATION,
-        /** This copy of the database lacks log that was read. Stored in the copy. */
+        /** This copy of the database lacks WAL that was already read. Stored in that copy. */
         LOG
     }
 
     /**
-     * Something that stands in the way.
+     * A reason why the engine cannot start.
      *
-     * @param passing whether it may pass by itself, so that waiting is right
-     * @param gap what it leaves behind
+     * @param passing whether the problem may resolve itself, so that the start should be retried
      */
     public record Problem(String text, boolean passing, Gap gap) {}
 
-    /** What the engine of a configuration expects. */
     public static Preflight of(TailraceConfig config) {
         return new Preflight(
                 config.namespace().value(),
@@ -52,7 +45,7 @@ public record Preflight(String namespace, String database, String slotName, Stri
                 config.source().tables());
     }
 
-    /** What can be said before the position is known. */
+    /** Returns the problems that can be found without the position. */
     public List<Problem> problems(SourceFacts facts) {
         List<Problem> problems = new ArrayList<>(ground(facts));
         if (facts.owner().filter(owner -> !isOurs(owner)).isEmpty()) {
@@ -61,7 +54,7 @@ public record Preflight(String namespace, String database, String slotName, Stri
         return List.copyOf(problems);
     }
 
-    /** What must be so whatever became of slot and position. */
+    /** Checks the prerequisites of both streaming and recovery: server settings, ownership, publication and slot type. */
     public List<Problem> ground(SourceFacts facts) {
         List<Problem> problems = new ArrayList<>();
         if (facts.inRecovery()) {
@@ -75,16 +68,15 @@ public record Preflight(String namespace, String database, String slotName, Stri
                                     + ". Set wal_level = logical in postgresql.conf and restart the server; on a managed service, tailrace db migrate names the setting"));
         }
         if (facts.walSenderTimeoutMs() <= 0) {
-            problems.add(
-                    refusal(
-                            "wal_sender_timeout is 0: a reader that vanished would hold the slot for ever. "
-                                    + "Set it, 60s is the default: ALTER SYSTEM SET wal_sender_timeout = '60s'; SELECT pg_reload_conf()"));
+            problems.add(refusal(
+                    "wal_sender_timeout is 0: a disconnected client would hold the slot forever. Restore the default: ALTER "
+                            + "SYSTEM SET wal_sender_timeout = '60s'; SELECT pg_reload_conf()"));
         }
         owner(facts.owner(), problems);
         if (facts.owner().filter(owner -> !isOurs(owner)).isPresent()) {
-            return List.copyOf(problems); // Publication and slot are another's, too: nothing to be said of them.
+            return List.copyOf(problems); // Publication and slot also belong to the other owner.
         }
-        // Without an owner nothing was migrated, and the migration makes it.
+        // Before the migration, a missing publication is not a separate problem.
         if (facts.owner().isPresent() || facts.publication().isPresent()) {
             problems.addAll(publicationRules().problems(facts));
         }
@@ -93,10 +85,10 @@ public record Preflight(String namespace, String database, String slotName, Stri
     }
 
     /**
-     * Judges the source together with the last position in Kafka.
+     * Checks the source against the last position in Kafka.
      *
-     * @param rawEvents the current id of that topic; empty if it is missing
-     * @param rawCommands the same for commands
+     * @param rawEvents the current id of the raw events topic; empty if it is missing
+     * @param rawCommands the same for the raw commands topic
      */
     public Assessment assess(SourceFacts facts, Optional<Position> last, String rawEvents, String rawCommands) {
         Ties now = new Ties(
@@ -140,7 +132,10 @@ public record Preflight(String namespace, String database, String slotName, Stri
                 : Optional.of(remembered(then.refusal()));
     }
 
-    /** Why an engine without a position cannot begin where the slot begins. */
+    /**
+     * Returns why an engine without a position cannot start at the slot's LSN. A missing position means a first start
+     * only while {@code source.started_at} is null.
+     */
     private Optional<String> firstStart(SourceFacts facts, long begin) {
         if (facts.slot().isEmpty()) {
             return Optional.of(slotMissing(facts));
@@ -149,33 +144,34 @@ public record Preflight(String namespace, String database, String slotName, Stri
             return Optional.of(
                     "The position of slot %s is lost: rows were captured before, and the positions topic has no record of how far."
                                     .formatted(slotName)
-                            + " The slot itself is confirmed up to %s; rows after that may be in the raw topics already, or not."
+                            + " The slot is confirmed up to %s; later rows may or may not be in the raw topics."
                                     .formatted(Lsn.text(begin))
                             + WayOut.of(begin, facts.flushLsn())
-                            + WayOut.or("restore the topic of the positions, if there is a copy of it"));
+                            + WayOut.or("restore the positions topic from a backup"));
         }
         return facts.owner()
                 .flatMap(Owner::slotCreatedLsn)
                 .filter(created -> Lsn.compare(begin, created) > 0)
                 .map(created ->
-                        "Slot %s was moved before anything was read from it: it was made at %s and is confirmed up to %s."
+                        "Slot %s was advanced before the engine first read it: it was created at %s and is confirmed up to %s."
                                         .formatted(slotName, Lsn.text(created), Lsn.text(begin))
-                                + " Rows committed in between were captured by nobody; they are still in the tables. Whoever"
-                                + " reads from this slot must stop." + WayOut.of(created, begin));
+                                + " Rows committed in between were not captured; they are still in the tables. Stop any other client of this slot."
+                                + WayOut.of(created, begin));
     }
 
     private void owner(Optional<Owner> owner, List<Problem> problems) {
         if (owner.isEmpty()) {
-            problems.add(refusal("%s has no row: the tables are missing or belong to nobody. %s"
+            problems.add(refusal("%s has no row: the tables are missing or not assigned to a namespace. %s"
                     .formatted(tables.qualified(TableNames.SOURCE), MIGRATE)));
             return;
         }
         Owner found = owner.get();
         if (!isOurs(found)) {
             problems.add(refusal(
-                    ("The tables in schema %s belong to namespace '%s' with slot %s; this engine is namespace '%s' with slot"
-                                    + " %s. Two engines of different namespaces or slots on the same tables publish every row twice."
-                                    + " Set namespace and source.name as the owner has them, or give this application a schema of its own (source.tables.schema)")
+                    ("The tables in schema %s belong to namespace '%s' with slot %s; this engine is namespace '%s' with slot "
+                                    + "%s. Two engines of different namespaces or slots on the same tables publish every row twice. Set "
+                                    + "namespace and source.name to the owner's values, or give this application its own schema "
+                                    + "(source.tables.schema)")
                             .formatted(
                                     TableNames.quoted(tables.schema()),
                                     found.namespace(),
@@ -205,18 +201,18 @@ public record Preflight(String namespace, String database, String slotName, Stri
 
     private Problem foreign(Slot found) {
         return refusal(
-                "Slot %s is a %s slot of plugin '%s' in database '%s'; it must be logical, pgoutput, in '%s'. The names of slots"
+                "Slot %s is a %s slot of plugin '%s' in database '%s'; it must be a logical pgoutput slot in '%s'. Slot names"
                                 .formatted(slotName, found.type(), found.plugin(), found.database(), database)
-                        + " are the server's, and it may be another application's. If nobody needs it: SELECT"
+                        + " are server-wide, so this slot may be another application's. If it is unused, run: SELECT"
                         + " pg_drop_replication_slot('%s'), then: tailrace engine recover --from-table"
                                 .formatted(slotName));
     }
 
-    /** One that is merely {@code unreserved} can still be read, and reading it is what saves it. */
+    /** An {@code unreserved} slot is accepted: it is still readable, and reading it prevents its invalidation. */
     private void slot(Slot found, SourceFacts facts, List<Problem> problems) {
         boolean lost = found.walStatus().equals("lost") || !found.invalidation().isEmpty();
         if (isUsable(found) && lost) {
-            problems.add(refusal("Slot %s is invalidated (wal_status %s%s): the server keeps no log for it any more."
+            problems.add(refusal("Slot %s is invalidated (wal_status %s%s): the server no longer retains its WAL."
                             .formatted(
                                     slotName,
                                     found.walStatus(),
@@ -224,28 +220,29 @@ public record Preflight(String namespace, String database, String slotName, Stri
                     + " Rows committed after %s may be missing from the raw topics; they are still in the tables."
                             .formatted(Lsn.text(found.confirmedLsn()))
                     + WayOut.of(found.confirmedLsn(), facts.flushLsn())
-                    + "\n  So that it does not happen again: "
+                    + "\n  To prevent this: "
                     + prevention(found.invalidation())));
         }
     }
 
-    /** By {@code invalidation_reason}, which servers before PostgreSQL 17 do not tell. */
+    /** Advice for an {@code invalidation_reason}, which is empty before PostgreSQL 17. */
     private static String prevention(String invalidation) {
         return switch (invalidation) {
             case "idle_timeout" ->
                 "raise idle_replication_slot_timeout above the longest time that no engine runs, or set it to 0";
             case "wal_level_insufficient" -> "keep wal_level = logical, on the primary too if this was a standby";
             case "rows_removed" -> "set hot_standby_feedback = on on the standby that the slot is on";
-            default -> "raise max_slot_wal_keep_size, and look at what kept the engine away";
+            default -> "raise max_slot_wal_keep_size, and find out why the engine fell behind";
         };
     }
 
-    /** What has the old name and is another thing. */
+    /** Reports a publication or raw topic that was recreated under the same name. */
     private void remade(SourceFacts facts, Position position, Ties now, List<Problem> problems) {
         Ties then = position.ties();
         if (differ(then.publication(), now.publication())) {
             problems.add(refusal(
-                    "Publication %s was dropped and made again since the last position (%s): what was committed before it was made cannot be read through it, and some servers pass over such rows without a word."
+                    ("Publication %s was dropped and recreated since the last position (%s). Rows committed before its "
+                                            + "creation cannot be read through it, and PostgreSQL 18 skips them silently.")
                                     .formatted(publicationName, Lsn.text(position.commitLsn()))
                             + WayOut.of(position.commitLsn(), facts.flushLsn())));
         }
@@ -258,9 +255,10 @@ public record Preflight(String namespace, String database, String slotName, Stri
         }
         for (String topic : topics) {
             problems.add(refusal(
-                    "Topic %s was deleted and made again since the last position (%s): the rows that it held are gone, those that the router had not read among them. No gap in the log, but one in the topic."
+                    ("Topic %s was deleted and recreated since the last position (%s). Its records are lost, including those "
+                                            + "that the router had not read. The gap is in the topic, not in the WAL.")
                                     .formatted(topic, Lsn.text(position.commitLsn()))
-                            + " Recovery raises the epoch, so that new rows sort behind old ones."
+                            + " Recovery raises the epoch, so that new rows sort after old ones."
                             + WayOut.of(position.commitLsn(), facts.flushLsn())
                             + "\n  --from-table publishes every row of the tables that the new topic lacks, also those that were delivered"
                             + "\n  from the old one; --since leaves out rows older than an instant"));
@@ -274,18 +272,19 @@ public record Preflight(String namespace, String database, String slotName, Stri
     private String slotMissing(SourceFacts facts) {
         long from = facts.owner().flatMap(Owner::slotCreatedLsn).orElse(0L);
         if (facts.owner().map(Owner::started).orElse(false)) {
-            return "Slot %s is gone, and so is its position: nobody knows how far rows were captured. Only the raw topics and the tables can tell."
+            return ("Slot %s is gone, and so is its position. Only a comparison of the tables with the raw topics can show "
+                                    + "which rows were captured.")
                             .formatted(slotName)
                     + WayOut.of(from, facts.flushLsn());
         }
         String rows = facts.rowsExist().orElse(true)
-                ? " The tables hold rows already, which nobody captured: a new slot alone will not see them."
+                ? " The tables already contain uncaptured rows, which a new slot alone will not see."
                 : "";
         return "Slot %s is missing.%s".formatted(slotName, rows) + WayOut.of(from, facts.flushLsn());
     }
 
     static Problem remembered(String reason) {
-        return refusal("An engine was refused here, and no recovery was run since. It said then: " + reason);
+        return refusal("An earlier start was refused, and no recovery was run since. The reason was: " + reason);
     }
 
     static Problem refusal(String text) {

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Decides whether a publication skips rows, or may have skipped some. The server reports neither. Pure. */
+/**
+ * Checks whether the PostgreSQL publication skips rows, or may have skipped some since the last position. The server
+ * reports neither. Does no I/O.
+ */
 record PublicationRules(String name, TableNames tables) {
 
     List<Problem> problems(SourceFacts facts) {

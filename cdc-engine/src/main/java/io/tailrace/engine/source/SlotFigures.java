@@ -4,18 +4,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the server says of the slot at one moment, and how its clock goes.
+ * Statistics of the replication slot at one moment, with the server's clock skew.
  *
- * @param endLsn end of the log that is written
- * @param retainedBytes log from the slot's {@code restart_lsn} to the end: what it keeps on disk
- * @param unconfirmedBytes log from {@code confirmed_flush_lsn} to the end: what the engine has not let go
- * @param safeBytes {@code safe_wal_size}, what may still be written before the slot is in danger; empty when nothing limits it
+ * @param endLsn the current end of the WAL
+ * @param retainedBytes WAL kept on disk, from the slot's {@code restart_lsn} to the end
+ * @param unconfirmedBytes WAL from {@code confirmed_flush_lsn} to the end
+ * @param safeBytes {@code safe_wal_size}: WAL that can be written before the slot may be invalidated; empty if
+ *     unlimited
  * @param walStatus {@code reserved}, {@code extended}, {@code unreserved} or {@code lost}
- * @param active whether somebody streams from it
- * @param waits whether the walsender has nothing to do: it waits for log, or for its reader to take what it has sent; false when it
- *     decodes, and when there is none
- * @param failover whether standbys keep a copy of it; empty before PostgreSQL 17
- * @param clockAhead how far the server's clock is ahead of ours; negative when it is behind
+ * @param active whether a client streams from the slot
+ * @param waits whether the walsender waits for WAL or for its client; false if it is decoding or absent
+ * @param failover whether the slot is synchronized to standbys; empty before PostgreSQL 17
+ * @param clockAhead how far the server's clock is ahead of the local one; negative if it is behind
  */
 public record SlotFigures(
         long endLsn,
@@ -28,7 +28,7 @@ public record SlotFigures(
         Optional<Boolean> failover,
         Duration clockAhead) {
 
-    /** Whether the server has thrown away log that was not read yet. */
+    /** Whether the server has removed WAL that the slot still needed. */
     public boolean isLost() {
         return walStatus.equals("lost");
     }

@@ -18,21 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at slot and publication at intervals, also while no engine streams: log that piles up is seen exactly when the engine
- * cannot stream. One short query over a connection that is kept between beats; when the database does not answer it is given up,
- * nothing is known, and the next beat tries again. Takes no lock and changes nothing.
- *
- * <p>A thread of its own; thread-safe.
+ * Polls the replication slot's statistics and the publication's version. It has its own thread and connection, because
+ * WAL accumulates exactly when the engine cannot stream. After a failed poll the statistics are unknown, and the next
+ * poll reconnects. Read-only and thread-safe.
  */
 public final class SlotWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotWatch.class);
 
-    /** More often tells nothing new. */
     private static final Duration SHORTEST_BEAT = Duration.ofSeconds(1);
 
-    // safe_wal_size and invalidation came and changed with versions: to_jsonb reads what there is. A standby has no
-    // current LSN.
+    // to_jsonb reads a column that older PostgreSQL versions lack. A standby has no current LSN.
     private static final String QUERY = """
             SELECT (server.lsn - '0/0')::bigint AS end_lsn,
                    coalesce(pg_wal_lsn_diff(server.lsn, s.restart_lsn), 0)::bigint AS retained,
@@ -58,13 +54,12 @@ public final class SlotWatch implements AutoCloseable {
     private volatile Optional<SlotFigures> figures = Optional.empty();
     private volatile Consumer<String> published = version -> {};
 
-    // Of the beat's thread, until the watch is closed.
+    // Used only by the polling thread, and by close().
     private volatile @Nullable Connection connection;
     private String status = "reserved";
 
     private boolean failoverMissing;
 
-    /** A watch that has not begun. */
     public SlotWatch(SourceConnections connections, Preflight expected, Clock clock) {
         this.connections = connections;
         this.expected = expected;
@@ -73,12 +68,12 @@ public final class SlotWatch implements AutoCloseable {
         this.beat = Daemons.timer("tailrace-watch-" + slot, 1);
     }
 
-    /** The result of the last check; empty if there is no slot, the server does not answer, or the watch is closed. */
+    /** The result of the last poll; empty if there is no slot, the server does not respond, or this monitor is closed. */
     public Optional<SlotFigures> figures() {
         return beat.isShutdown() ? Optional.empty() : figures;
     }
 
-    /** Sets what to do when the publication is seen in another version. Replaces the previous action. */
+    /** Sets the action to run when the publication's version differs from the given one. Replaces the previous action. */
     public void onPublicationChange(String version, Runnable action) {
         published = seen -> {
             if (!seen.equals(version)) {
@@ -87,13 +82,13 @@ public final class SlotWatch implements AutoCloseable {
         };
     }
 
-    /** Begins, with the first look at once. */
+    /** Starts polling immediately. */
     public void start(Duration interval) {
         Duration pause = interval.compareTo(SHORTEST_BEAT) < 0 ? SHORTEST_BEAT : interval;
         var unused = beat.scheduleWithFixedDelay(this::look, 0, pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Ends; a look that is under way ends with the connections. */
+    /** Stops polling. Closing the connection ends a poll in progress. */
     @Override
     public void close() {
         beat.shutdownNow();
@@ -105,11 +100,11 @@ public final class SlotWatch implements AutoCloseable {
         try {
             seen = ask();
         } catch (SQLException notNow) {
-            LOG.debug("The slot cannot be looked at now: slot={}", slot, notNow);
+            LOG.debug("Failed to query the slot; retrying at the next poll: slot={}", slot, notNow);
             drop();
         } catch (RuntimeException bug) {
-            // What a scheduled task throws ends it without a word.
-            LOG.warn("The watch of the slot failed: slot={}", slot, bug);
+            // An uncaught exception would silently cancel the scheduled task.
+            LOG.warn("Unexpected error while monitoring the slot; retrying at the next poll: slot={}", slot, bug);
             drop();
         }
         seen.ifPresent(this::edges);
@@ -128,7 +123,7 @@ public final class SlotWatch implements AutoCloseable {
     }
 
     private SlotFigures read(ResultSet row, Instant asked) throws SQLException {
-        // Halfway through the question is as good a guess as there is of when the server looked at its clock.
+        // Assumes that the server read its clock halfway through the round trip.
         Duration travel = Duration.between(asked, clock.instant());
         Instant here = asked.plus(travel.dividedBy(2));
         return new SlotFigures(
@@ -149,13 +144,13 @@ public final class SlotWatch implements AutoCloseable {
             switch (status) {
                 case "unreserved" ->
                     LOG.error(
-                            "The server will throw away log that slot {} has not read, at its next checkpoint: retainedBytes={}."
-                                    + " Raise max_slot_wal_keep_size now, or remove what delays the engine: see /health/ready",
+                            "At its next checkpoint the server will remove WAL that slot {} has not read: retainedBytes={}. Raise "
+                                    + "max_slot_wal_keep_size now, or fix the cause of the engine's lag: see /health/ready",
                             slot,
                             seen.retainedBytes());
                 case "lost" ->
                     LOG.error(
-                            "Slot {} is lost: the server has thrown away log that was not read. Run tailrace engine check for the steps to recover",
+                            "Slot {} is lost: the server has removed unread WAL. Run tailrace engine check for the steps to recover",
                             slot);
                 default -> LOG.info("Slot {} is {}: retainedBytes={}", slot, status, seen.retainedBytes());
             }
@@ -163,9 +158,9 @@ public final class SlotWatch implements AutoCloseable {
         boolean missing = seen.failover().filter(failover -> !failover).isPresent();
         if (missing && !failoverMissing) {
             LOG.warn(
-                    "Slot {} is no failover slot: when a standby is promoted it is gone, and rows have to be published again."
-                            + " If there is a standby, stop the engine and run over a replication connection:"
-                            + " ALTER_REPLICATION_SLOT {} ( FAILOVER true )",
+                    "Slot {} is not a failover slot: promoting a standby loses it and requires a recovery. If there is a "
+                            + "standby, stop the engine and run over a replication connection: ALTER_REPLICATION_SLOT {} ( FAILOVER "
+                            + "true )",
                     slot,
                     slot);
         }

@@ -16,15 +16,17 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The SQL that the engine runs on its source, all of it short and in autocommit. Thread-safe; opens a connection for each call. */
+/**
+ * Runs the engine's SQL on the source database: reads its state, frees the slot, stores refusals and writes heartbeats.
+ * Thread-safe; each call opens its own autocommit connection.
+ */
 public final class Source {
 
-    /** Prefix of the messages that show that the whole way from the log to the sink works. */
+    /** Prefix of heartbeat messages, which prove that the stream works end to end. */
     public static final String HEARTBEAT_PREFIX = "tailrace.heartbeat";
 
     private static final Logger LOG = LoggerFactory.getLogger(Source.class);
 
-    /** SQLSTATE of a privilege that is missing. */
     private static final String FORBIDDEN = "42501";
 
     private static final String UNDEFINED_COLUMN = "42703";
@@ -44,24 +46,23 @@ public final class Source {
     private final Preflight expected;
     private final String applicationName;
 
-    /** The source that these connections lead to. */
     public Source(SourceConnections connections, Preflight expected) {
         this.connections = connections;
         this.expected = expected;
         this.applicationName = "tailrace-engine-" + expected.slotName();
     }
 
-    /** The problems that the database shows without a position. */
+    /** Returns the preflight problems that can be found without the position. */
     public List<Preflight.Problem> problems() throws SQLException {
         return expected.problems(facts());
     }
 
-    /** Reads what the pre-flight judges. Needs no lock and no more than the role's own rights. */
+    /** Reads the state that the preflight check needs. Takes no lock and needs no additional privileges. */
     public SourceFacts facts() throws SQLException {
         return facts(Optional.empty());
     }
 
-    /** The same with the status of the transaction that a position lies in. */
+    /** Like {@link #facts()}, and also reads the status of the position's transaction. */
     public SourceFacts facts(Optional<Position> last) throws SQLException {
         try (Connection replication = connections.replication(applicationName);
                 Connection sql = connections.sql(applicationName)) {
@@ -87,8 +88,8 @@ public final class Source {
     }
 
     /**
-     * Ends whoever still streams from the slot: an engine that was killed behind a network that says nothing, or one that lost the
-     * lease while it stood still. Only the holder of the lease may call it.
+     * Terminates the backend that still streams from the slot, for an engine that was disconnected or lost its lease
+     * while paused. Only the lease holder may call this.
      *
      * @return whether the slot is free now
      */
@@ -99,7 +100,7 @@ public final class Source {
                 return true;
             }
             LOG.warn(
-                    "Slot is still in use by a former holder, which is ended: slot={} pid={}",
+                    "Slot is still in use by a previous engine; terminating its backend: slot={} pid={}",
                     expected.slotName(),
                     streaming.get());
             try {
@@ -109,9 +110,9 @@ public final class Source {
                     throw e;
                 }
                 LOG.warn(
-                        "The former holder of slot {} belongs to another user, and this one may not end it: {}. The server ends it"
-                                + " after wal_sender_timeout, if its network is gone. At once, as an administrator:"
-                                + " SELECT pg_terminate_backend({})",
+                        "Cannot terminate the backend that holds slot {}, because it belongs to another user: {}. If its client "
+                                + "is gone, the server ends it after wal_sender_timeout. To end it now, run as an administrator: SELECT "
+                                + "pg_terminate_backend({})",
                         expected.slotName(),
                         e.getMessage(),
                         streaming.get());
@@ -120,7 +121,10 @@ public final class Source {
         }
     }
 
-    /** Notes that a position exists from now on, so that its absence means that it was lost. */
+    /**
+     * Records that a position exists, so that a missing one counts as lost from now on. A crash between the first
+     * position and this call is harmless, because the next start finds the position.
+     */
     public void markStarted() throws SQLException {
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", expected.slotName());
     }
@@ -130,7 +134,10 @@ public final class Source {
         updateIfMigrated("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
     }
 
-    /** Stores a refusal in the database, so that it holds for this copy and no other. The first one is kept. */
+    /**
+     * Stores a refusal in the database, so that it applies only to this copy. An earlier refusal is kept. Release 0.1.0
+     * ignores it.
+     */
     public void storeRefusal(String reason) throws SQLException {
         updateIfMigrated("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, expected.slotName());
     }
@@ -157,15 +164,16 @@ public final class Source {
     private void update(String assignment, Object... values) throws SQLException {
         String update = "UPDATE %s SET %s".formatted(expected.tables().qualified(TableNames.SOURCE), assignment);
         try (Connection sql = connections.sql(applicationName)) {
-            // While a synchronous standby is away a commit waits for it, also after its client has given up.
+            // A commit would wait for an unavailable synchronous standby, even after the client has disconnected.
             Sql.run(sql, "SET synchronous_commit = local");
             Sql.run(sql, update, values);
         }
     }
 
     /**
-     * The statement that writes a heartbeat: the slot's name and the oldest open transaction. It is transactional, so its commit moves the
-     * slot. The commit waits for no standby: one that is away would hold up the reader of the log and leave waiting backends behind.
+     * Returns the statement that writes a heartbeat with the slot name and the oldest open transaction. The message is
+     * transactional, so its commit advances the slot. The commit does not wait for standbys: an unavailable one would
+     * block the WAL reader and leave waiting backends behind.
      */
     public String heartbeatQuery() {
         return ("SELECT pg_logical_emit_message(true, '%s', '%s ' || pg_snapshot_xmin(pg_current_snapshot())::text),"
@@ -173,7 +181,6 @@ public final class Source {
                 .formatted(HEARTBEAT_PREFIX, expected.slotName());
     }
 
-    /** Writes a heartbeat now. */
     public void heartbeat() throws SQLException {
         try (Connection sql = connections.sql(applicationName)) {
             Sql.run(sql, heartbeatQuery());
@@ -189,7 +196,7 @@ public final class Source {
 
     private static List<TimelineSwitch> history(Connection replication, int timeline) throws SQLException {
         if (timeline <= 1) {
-            return List.of(); // The first one has no history file.
+            return List.of(); // Timeline 1 has no history file.
         }
         byte[] file = Sql.one(replication, "TIMELINE_HISTORY " + timeline, row -> row.getBytes("content"));
         return new String(file, StandardCharsets.UTF_8)
@@ -270,7 +277,7 @@ public final class Source {
                         row.getString("refusal")));
     }
 
-    /** Only for a better message, so a role without SELECT is no problem. */
+    /** Only improves a message, so a missing SELECT privilege is tolerated. */
     private Optional<Boolean> rowsExist(Connection sql) {
         String query = "SELECT EXISTS (SELECT 1 FROM %s) OR EXISTS (SELECT 1 FROM %s)"
                 .formatted(
@@ -279,7 +286,7 @@ public final class Source {
         try {
             return Optional.of(Sql.isTrue(sql, query));
         } catch (SQLException notAllowedOrMissing) {
-            LOG.debug("Whether there are rows cannot be seen", notAllowedOrMissing);
+            LOG.debug("Cannot check whether the tables contain rows", notAllowedOrMissing);
             return Optional.empty();
         }
     }

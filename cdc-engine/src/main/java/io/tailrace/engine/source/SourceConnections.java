@@ -13,10 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens direct connections to a source. Nothing here goes through a pooler: a lease and a stream belong to one backend.
+ * Opens the engine's database connections and aborts them on shutdown. They must be direct, because a lease and a
+ * stream each belong to one backend.
  *
- * <p>Thread-safe. A call on a connection cannot be interrupted, and against a server that says nothing it takes as long as its
- * timeout; {@link #abort} ends all that are under way, so that a stop does not wait for them.
+ * <p>Thread-safe. A JDBC call cannot be interrupted and blocks until its timeout if the server does not respond. {@link
+ * #abort} ends such calls, so that a stop does not wait for them.
  */
 public final class SourceConnections {
 
@@ -28,39 +29,38 @@ public final class SourceConnections {
     private final Set<Connection> open = ConcurrentHashMap.newKeySet();
     private volatile boolean aborted;
 
-    /** Connections to that database, as that user. */
     public SourceConnections(SourceConfig source) {
         this.sessions = Sessions.of(source, Purpose.ENGINE);
     }
 
-    /** For SQL; autocommit. */
+    /** Opens a connection in autocommit mode. */
     Connection sql(String applicationName) throws SQLException {
         return open(sessions.named(applicationName));
     }
 
-    /** For what may take as long as it takes; a vanished server is found out by TCP. */
+    /** Opens a connection for long statements. Only TCP keep-alive detects a dead server. */
     Connection patient(String applicationName) throws SQLException {
         return sessions.named(applicationName).socketTimeout(Duration.ZERO).open();
     }
 
-    /** For replication commands, which take no parameters and no extended protocol. */
+    /** Opens a connection for replication commands, which support neither parameters nor the extended protocol. */
     Connection replication(String applicationName) throws SQLException {
         return open(sessions.named(applicationName).replication());
     }
 
-    /** For the replication command that waits for the transactions that are open. */
+    /** Opens a replication connection for creating a slot, which waits for open transactions. */
     Connection patientReplication(String applicationName) throws SQLException {
         return open(sessions.named(applicationName).socketTimeout(Duration.ZERO).replication());
     }
 
-    /** Ends whatever is asked or opened now, and lets nothing be opened any more. */
+    /** Aborts the tracked connections and refuses new ones. */
     public void abort() {
         aborted = true;
         open.forEach(SourceConnections::abort);
         open.clear();
     }
 
-    /** Takes a connection out of what {@link #abort} ends: a stop in order still needs it. */
+    /** Exempts a connection from {@link #abort}, because a graceful stop still needs it. */
     void keep(Connection connection) {
         open.remove(connection);
     }
@@ -76,7 +76,7 @@ public final class SourceConnections {
             }
         }
         open.add(connection);
-        // Between the first look and the entry in the list.
+        // Checked again, because a concurrent abort may have missed this connection.
         if (aborted) {
             abort(connection);
             throw closing();
@@ -92,7 +92,7 @@ public final class SourceConnections {
         try {
             connection.abort(Runnable::run);
         } catch (SQLException e) {
-            LOG.debug("A connection could not be broken off", e);
+            LOG.debug("Failed to abort a database connection", e);
         }
     }
 
@@ -102,7 +102,7 @@ public final class SourceConnections {
                 connection.close();
             }
         } catch (SQLException e) {
-            LOG.debug("A connection did not close in order", e);
+            LOG.debug("Failed to close a database connection", e);
         }
     }
 }

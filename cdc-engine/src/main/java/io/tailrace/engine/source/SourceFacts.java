@@ -5,20 +5,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a source says of itself: read at one moment, judged by {@link Preflight}.
+ * A snapshot of the source database's replication state, which {@link Preflight} checks.
  *
- * @param systemId of the cluster
- * @param timeline it is on
- * @param history the timelines before, oldest first
- * @param flushLsn end of the log that is safe on disk
- * @param inRecovery whether it is a standby or still recovers
- * @param walLevel setting
- * @param walSenderTimeoutMs setting, 0 = never
- * @param slot the slot of this engine, if it exists
- * @param publication the publication of this engine, if it exists
- * @param owner the row that says whose the tables are, if there is one
- * @param rowsExist whether outbox or command table hold rows; empty when this role may not look
- * @param transaction status of the transaction that the last position lies in
+ * @param history earlier timelines, oldest first
+ * @param flushLsn end of the WAL flushed to disk
+ * @param inRecovery whether the server is a standby or still recovering
+ * @param walSenderTimeoutMs 0 if disabled
+ * @param slot this engine's slot, if it exists
+ * @param publication this engine's publication, if it exists
+ * @param owner the row of the {@code source} table, if it exists
+ * @param rowsExist whether the outbox or command table has rows; empty if this role may not read them
+ * @param transaction status of the last position's transaction
  */
 public record SourceFacts(
         String systemId,
@@ -34,9 +31,9 @@ public record SourceFacts(
         Optional<Boolean> rowsExist,
         TransactionStatus transaction) {
 
-    /** What the server knows of a transaction. */
+    /** A transaction's status according to {@code pg_xact_status}. */
     public enum TransactionStatus {
-        /** Committed, too old to tell, or not asked for. */
+        /** Committed, too old to determine, or not queried. */
         COMMITTED,
         /** Running, prepared, or waiting for a synchronous standby. */
         IN_PROGRESS,
@@ -48,12 +45,12 @@ public record SourceFacts(
     public record TimelineSwitch(int timeline, long endLsn) {}
 
     /**
-     * A replication slot.
+     * A row of {@code pg_replication_slots}.
      *
-     * @param confirmedLsn everything before it is let go; 0 when the slot was never ready
-     * @param activePid the backend that streams from it
+     * @param confirmedLsn {@code confirmed_flush_lsn}; 0 if the slot never became consistent
+     * @param activePid the backend that streams from the slot
      * @param walStatus reserved, extended, unreserved or lost
-     * @param invalidation why the server has given it up, empty text when it has not
+     * @param invalidation why the server invalidated the slot; empty if it is valid
      */
     public record Slot(
             String type,
@@ -65,11 +62,11 @@ public record SourceFacts(
             String invalidation) {}
 
     /**
-     * The row of the source table.
+     * The row of the {@code source} table, which names the namespace and slot that own the tables.
      *
-     * @param slotCreatedLsn where the slot began, if it was noted
+     * @param slotCreatedLsn the LSN at which the slot was created, if recorded
      * @param started whether a position was ever written
-     * @param refusal why the log of this copy of the database does not continue the position; empty if none is stored
+     * @param refusal why this copy's WAL does not continue from the position; empty if none is stored
      */
     public record Owner(
             String namespace,
@@ -79,7 +76,6 @@ public record SourceFacts(
             boolean started,
             String refusal) {}
 
-    /** The same with the slot as it was seen at another moment. */
     public SourceFacts withSlot(Optional<Slot> seen) {
         return new SourceFacts(
                 systemId,

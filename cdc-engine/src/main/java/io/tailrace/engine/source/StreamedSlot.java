@@ -5,34 +5,36 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * The last look at the slot, over the very connection that is about to stream. Between the pre-flight and this moment the slot may have
- * been dropped, or the address may lead to another server since a switch-over. {@code START_REPLICATION} reports neither: it begins
- * where the slot begins, whatever position it is given.
+ * Verifies server, timeline and slot again on the connection that is about to stream. Since the preflight check, the
+ * slot may have been dropped or a switchover may have changed the server. {@code START_REPLICATION} reports neither,
+ * and silently starts at the slot's LSN if that is later than the requested one.
  */
 public final class StreamedSlot {
 
     private StreamedSlot() {}
 
-    /** @throws IllegalStateException when the stream would not begin at the position; the next run's pre-flight names the way out */
+    /**
+     * @throws IllegalStateException if the stream would not start at the position; the next run's preflight check
+     *     reports the fix
+     */
     public static void verify(Connection replication, Position from) throws SQLException {
         if (!Source.identify(replication).equals(new Source.Identity(from.systemId(), from.timeline()))) {
             throw new IllegalStateException(
-                    "the database is another server, or on another timeline, than a moment ago");
+                    "since the preflight check, the database has become another cluster or is on another timeline");
         }
-        // A walsender takes SQL, but no parameters; the name of a slot has nothing to quote.
+        // A walsender accepts SQL but no parameters. Slot names need no escaping.
         String query = "SELECT confirmed_flush_lsn::text FROM pg_replication_slots"
                 + " WHERE slot_name = '%s' AND confirmed_flush_lsn IS NOT NULL".formatted(from.slot());
         String confirmed =
                 Sql.first(replication, query, row -> row.getString(1)).orElseThrow(() -> missing(from.slot()));
         if (Lsn.compare(Lsn.parse(confirmed), from.commitLsn()) > 0) {
             throw new IllegalStateException(
-                    "slot %s was moved or made again a moment ago: it begins at %s, after the position %s"
+                    "slot %s was advanced or recreated after the preflight check: it starts at %s, after the position %s"
                             .formatted(from.slot(), confirmed, Lsn.text(from.commitLsn())));
         }
     }
 
-    /** The slot was dropped since the pre-flight. */
     public static IllegalStateException missing(String slot) {
-        return new IllegalStateException("slot " + slot + " is gone since a moment ago");
+        return new IllegalStateException("slot " + slot + " was dropped after the preflight check");
     }
 }

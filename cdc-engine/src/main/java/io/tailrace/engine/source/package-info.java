@@ -1,9 +1,10 @@
 /**
- * The database as a source: who may stream from it (the lease), whether it is safe to (the pre-flight), and from where.
+ * Accesses the source database and decides which engine may stream (the lease), whether that is safe (the preflight
+ * check) and from where (the position).
  *
- * <p>Before a row moves, {@link io.tailrace.engine.source.SourceFacts} are read, {@link io.tailrace.engine.source.Preflight} judges
- * them without touching anything, and what it refuses names the gap and the way out. {@link io.tailrace.engine.source.Position} is
- * what was carried over from the last run.
+ * <p>Before streaming, {@link io.tailrace.engine.source.Preflight} compares {@link
+ * io.tailrace.engine.source.SourceFacts} with the last run's {@link io.tailrace.engine.source.Position}. A refusal
+ * names the gap and the commands that recover from it.
  */
 @NullMarked
 package io.tailrace.engine.source;

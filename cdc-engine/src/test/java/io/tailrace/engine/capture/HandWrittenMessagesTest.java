@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Any login role may write a logical decoding message. */
+/** Tests the mapping of malformed logical decoding messages, which any login role can write. */
 class HandWrittenMessagesTest {
 
     private static final String ID = "01890a5d-ac96-774b-bcce-b302099a8057";
@@ -31,7 +31,7 @@ class HandWrittenMessagesTest {
             new SizeLimit(1024 * 1024)));
 
     @Test
-    void aControlIsReadWhateverElseItHoldsAndItsNameIsCut() {
+    void ignoresUnknownControlFieldsAndTruncatesName() {
         String json = "{'more':[{'act':'x'},1],'act':'cancel','id':'%s','key':'%s','name':'%s','turn':3,'place':null}"
                 .formatted(ID, "😀".repeat(512), "n".repeat(2_000_000));
         RawRecord record = control(json).orElseThrow();
@@ -54,12 +54,12 @@ class HandWrittenMessagesTest {
                 "['act']",
                 "",
             })
-    void aControlThatNoFunctionWritesIsDropped(String json) {
+    void dropsInvalidControlMessage(String json) {
         assertThat(control(json)).isEmpty();
     }
 
     @Test
-    void aControlWithLongerTextsThanTheFunctionsWriteIsDropped() {
+    void dropsControlMessageWithOverlongField() {
         String row = "'id':'" + ID + "'}";
         assertThat(control("{'act':'" + "a".repeat(65) + "'," + row)).isEmpty();
         assertThat(control("{'act':'wake','subscription':'" + "s".repeat(65) + "'," + row))
@@ -71,7 +71,7 @@ class HandWrittenMessagesTest {
     }
 
     @Test
-    void anEventWithANulInItsKeyIsMalformedAndTheKeyHasNone() {
+    void marksEventMalformedAndReplacesNulInKey() {
         @Nullable
         String[] values = {
             "tailrace", ID, "a.b", null, "k\0ö", null, null, null, null, null, null, null, null, "1", null

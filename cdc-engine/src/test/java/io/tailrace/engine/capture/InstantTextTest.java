@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class InstantTextTest {
 
     @Test
-    void itIsWhatInstantSays() {
+    void matchesInstantToString() {
         InstantText text = new InstantText();
         long now = 1_796_004_032_000_000L;
         for (long micros : new long[] {

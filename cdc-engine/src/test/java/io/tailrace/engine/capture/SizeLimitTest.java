@@ -21,7 +21,7 @@ class SizeLimitTest {
 
     private static final SizeLimit LIMIT = new SizeLimit(64 * 1024);
 
-    /** The producer refuses what it estimates to be larger; an estimate of ours that is smaller would stop the stream for ever. */
+    /** The producer rejects records by its own size estimate, so a lower estimate here would block the stream forever. */
     @Property(tries = 300)
     void whatIsSentIsNeverLargerThanKafkaTakes(
             @ForAll @IntRange(min = 0, max = 70_000) int payload,
@@ -38,7 +38,7 @@ class SizeLimitTest {
         assertThat(kafkasEstimate(fitting)).isLessThanOrEqualTo(LIMIT.maxBytes());
         assertThat(fitting.headers().text(HeaderName.CE_ID)).contains("id");
         if (kafkasEstimate(record) < LIMIT.maxBytes() - 1024) {
-            assertThat(fitting).as("what fits with some room goes out whole").isSameAs(record);
+            assertThat(fitting).as("a record well below the limit is unchanged").isSameAs(record);
         }
     }
 
@@ -58,9 +58,9 @@ class SizeLimitTest {
     }
 
     @Test
-    void theLastByteDecides() {
+    void appliesLimitToExactByte() {
         int fixed = SizeLimit.upperBound(record(0));
-        assertThat(fixed).as("where no header gives room").isGreaterThanOrEqualTo(kafkasEstimate(record(0)));
+        assertThat(fixed).as("estimate for a record without headers").isGreaterThanOrEqualTo(kafkasEstimate(record(0)));
         assertThat(LIMIT.fit(record(LIMIT.maxBytes() - fixed)).value()).isNotNull();
         RawRecord omitted = LIMIT.fit(record(LIMIT.maxBytes() - fixed + 1));
         assertThat(omitted.value()).isNull();

@@ -16,11 +16,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One thread that puts and one that takes. */
 @Timeout(20)
 class ChangeQueueTest {
 
-    /** Whoever counts on it to pass is stuck. */
+    /** A linger time that never elapses during a test. */
     private static final Duration FOR_EVER = Duration.ofDays(1);
 
     private static final Duration AT_ONCE = Duration.ZERO;
@@ -28,7 +27,7 @@ class ChangeQueueTest {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
 
     @Test
-    void everyChangeComesOnceAndInOrderHoweverTheThreadsMeet() throws Exception {
+    void deliversEveryChangeOnceInOrderUnderConcurrency() throws Exception {
         Random random = new Random(7);
         for (int round = 0; round < 200; round++) {
             int batch = 1 + random.nextInt(8);
@@ -39,7 +38,7 @@ class ChangeQueueTest {
             List<Change> taken = new ArrayList<>();
             while (taken.size() < changes) {
                 List<Change> next = queue.take();
-                assertThat(next).as("round %d: nobody waits for less", round).hasSize(batch);
+                assertThat(next).as("round %d: every batch is full", round).hasSize(batch);
                 taken.addAll(next);
             }
             putting.get();
@@ -48,7 +47,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void aFullQueueIsABatchHoweverFewTheyAre() throws Exception {
+    void returnsPartialBatchWhenQueueIsFull() throws Exception {
         ChangeQueue few = new ChangeQueue(3, 0, 100, FOR_EVER);
         FutureTask<List<Change>> taking = start(few::take);
         put(few, 0, 3);
@@ -61,7 +60,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void oneThatIsLargerThanTheQueueGoesThroughAlone() throws Exception {
+    void deliversChangeLargerThanQueueAlone() throws Exception {
         ChangeQueue queue = new ChangeQueue(NO_LIMIT, 1, 100, FOR_EVER);
         FutureTask<Void> putting = start(() -> put(queue, 0, 3));
         for (int i = 0; i < 3; i++) {
@@ -71,7 +70,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void whatHasComeIsTakenWhenTheTimeIsOver() throws Exception {
+    void returnsAvailableChangesAfterLinger() throws Exception {
         ChangeQueue queue = new ChangeQueue(NO_LIMIT, 0, 4, AT_ONCE);
         assertThat(queue.take()).isEmpty();
         put(queue, 0, 6);
@@ -81,7 +80,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void whatHasWaitedLongEnoughIsTakenAtOnce() throws Exception {
+    void lingerCountsFromFirstChange() throws Exception {
         AtomicLong now = new AtomicLong();
         ChangeQueue queue = new ChangeQueue(NO_LIMIT, 0, 4, FOR_EVER, now::get);
         now.addAndGet(FOR_EVER.toNanos());
@@ -92,7 +91,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void whoeverPutsWaitsForRoom() throws Exception {
+    void putBlocksWhileQueueIsFull() throws Exception {
         ChangeQueue queue = new ChangeQueue(3, 0, 2, AT_ONCE);
         put(queue, 0, 3);
         FutureTask<Void> putting = new FutureTask<>(() -> put(queue, 3, 4));
@@ -103,7 +102,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void aQueueThatIsClosedLetsGoWhoeverWaitsAndTakesNothingMore() throws Exception {
+    void closeWakesProducerAndRejectsChanges() throws Exception {
         ChangeQueue queue = new ChangeQueue(1, 0, 1, AT_ONCE);
         put(queue, 0, 1);
         FutureTask<Void> putting = new FutureTask<>(() -> put(queue, 1, 2));
@@ -118,7 +117,7 @@ class ChangeQueueTest {
     }
 
     @Test
-    void aBatchThatIsNotFullEndsWithATransaction() throws Exception {
+    void partialBatchEndsAtTransactionBoundary() throws Exception {
         ChangeQueue queue = new ChangeQueue(100, 0, 10, Duration.ZERO);
         queue.putRow(change(0));
         queue.endTransaction();
@@ -135,7 +134,9 @@ class ChangeQueueTest {
         thread.start();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (thread.getState() != Thread.State.WAITING) {
-            assertThat(System.nanoTime()).as("it does not wait").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("the thread blocks before the deadline")
+                    .isLessThan(deadline);
             Thread.onSpinWait();
         }
     }

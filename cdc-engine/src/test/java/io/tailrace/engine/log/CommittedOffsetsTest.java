@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class CommittedOffsetsTest {
 
     @Test
-    void theOffsetIsJsonInEveryLocale() throws Exception {
+    void formatsOffsetIndependentlyOfLocale() throws Exception {
         Position position = new Position("1", 1, "slot", 1, 42, 7, 40, 0);
 
         String offset = PersianLocale.during(() -> CommittedOffsets.offset(position));

@@ -21,14 +21,14 @@ class DebeziumSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"::1, shop, source.host", "'a,b', shop, source.host", "db.example, shop+eu, source.database"})
-    void whatOnlySqlReachesIsRefusedWithItsKey(String host, String database, String key) {
+    void refusesUnsupportedHostOrDatabaseName(String host, String database, String key) {
         assertThatThrownBy(() -> settings(host, database))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining(key);
     }
 
     @Test
-    void anEmptyPasswordIsLeftToThePasswordFile() {
+    void omitsEmptyPasswordSoPasswordFileApplies() {
         assertThat(settings("db.example", "größe 1")).doesNotContainKey("database.password");
     }
 

@@ -34,7 +34,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-/** How much goes into one transaction of Kafka. */
+/** Tests how batches are grouped into Kafka transactions. */
 @RealParts
 class BatchPublisherTest {
 
@@ -47,7 +47,7 @@ class BatchPublisherTest {
     private static final int FLOOD = 64;
 
     @Test
-    void aTransactionGrowsWithABacklogAndIsCommittedWhenTheStreamPauses(Stack stack) throws Exception {
+    void extendsTransactionDuringBacklogAndCommitsWhenIdle(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             for (int i = 0; i < 3; i++) {
                 assertThat(publishing.take(FLOOD, OLD)).isFalse();
@@ -67,7 +67,7 @@ class BatchPublisherTest {
     }
 
     @Test
-    void aFewRowsAfterAFloodAreItsEnd(Stack stack) throws Exception {
+    void smallBatchCommitsBacklogTransaction(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             assertThat(publishing.take(FLOOD, OLD)).isFalse();
             assertThat(publishing.take(FLOOD - 1, OLD)).isTrue();
@@ -76,7 +76,7 @@ class BatchPublisherTest {
     }
 
     @Test
-    void aTransactionEndsWhenItsTimeIsOverHoweverLargeTheBacklog(Stack stack) throws Exception {
+    void commitsAtTimeLimitDespiteBacklog(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             for (int round = 0; round < 2; round++) {
                 assertThat(publishing.take(FLOOD, OLD)).isFalse();
@@ -90,7 +90,7 @@ class BatchPublisherTest {
     }
 
     @Test
-    void withoutABacklogEachBatchGoesAtOnce(Stack stack) throws Exception {
+    void commitsEachBatchWithoutBacklog(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             assertThat(publishing.take(FLOOD, YOUNG)).isTrue();
             assertThat(publishing.take(1, OLD)).isTrue();
@@ -99,7 +99,7 @@ class BatchPublisherTest {
     }
 
     @Test
-    void onceStoppedNothingIsPublishedAndNothingIsSafe(Stack stack) throws Exception {
+    void neitherPublishesNorConfirmsAfterStop(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             assertThat(publishing.take(FLOOD, OLD)).isFalse();
             assertThat(publishing.publisher.stop(Duration.ofSeconds(1))).isTrue();
@@ -111,9 +111,9 @@ class BatchPublisherTest {
         }
     }
 
-    /** The cursor may be ahead of what was sent. */
+    /** The cursor may be ahead of the records that were sent. */
     @Test
-    void afterAnErrorNothingIsPublishedAndNothingIsSafe(Stack stack) throws Exception {
+    void neitherPublishesNorConfirmsAfterError(Stack stack) throws Exception {
         try (Publishing publishing = new Publishing(stack)) {
             assertThat(publishing.take(FLOOD, OLD)).isFalse();
             Object[] unreadable = {new Unreadable(), "some.event", "key"};
@@ -132,7 +132,7 @@ class BatchPublisherTest {
         }
     }
 
-    /** A publisher on a topic of its own, and what it is handed. */
+    /** A publisher with its own topics and a manual clock. */
     private static final class Publishing implements AutoCloseable {
 
         private static final Columns COLUMNS = Columns.named(List.of("id", "event_name", "ordering_key"));
@@ -174,7 +174,7 @@ class BatchPublisherTest {
                     nanos::get);
         }
 
-        /** Hands over rows of one transaction that was committed so long ago. */
+        /** Passes the publisher the rows of one transaction with the given age. */
         boolean take(int rows, Duration age) throws InterruptedException {
             long commitBefore = lsn;
             long micros = ChronoUnit.MICROS.between(Instant.EPOCH, NOW.minus(age));
@@ -191,7 +191,7 @@ class BatchPublisherTest {
             nanos.addAndGet(time.toNanos());
         }
 
-        /** Up to where a reader of committed records comes. */
+        /** The end offset for read-committed consumers. */
         long committedEnd() throws Exception {
             TopicPartition partition = new TopicPartition(topic, 0);
             try (Admin admin = stack.admin()) {

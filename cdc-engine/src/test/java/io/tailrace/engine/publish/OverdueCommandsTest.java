@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OverdueCommandsTest {
 
     @Test
-    void commandsForNowKeepInsertOrderWhicheverClockWasRead() {
+    void sortsOverdueCommandsAndKeepsInsertOrderOfThoseDueNow() {
         List<Long> sent = new ArrayList<>();
         OverdueCommands commands = new OverdueCommands(record ->
                 sent.add(record.headers().number(HeaderName.NOT_BEFORE).orElseThrow()));

@@ -19,14 +19,14 @@ class ResumeCursorTest {
     private static final Position SEED = Position.seed("system", 1, "slot", 800);
 
     @Test
-    void nothingIsSkippedFromACommit() {
+    void skipsNothingWhenResumingAtCommit() {
         ResumeCursor cursor = new ResumeCursor(SEED);
         assertThat(cursor.takeRow(800, 7, 808)).isTrue();
         assertThat(cursor.position()).isEqualTo(SEED.atRow(800, 7, 808, 0));
     }
 
     @Test
-    void rowsThatShareAnLsnAreToldApartByTheirIndex() {
+    void distinguishesRowsWithSameLsnByIndex() {
         ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 816, 1));
         assertThat(cursor.takeRow(800, 7, 808)).isFalse();
         assertThat(cursor.takeRow(800, 7, 816)).isFalse();
@@ -36,7 +36,7 @@ class ResumeCursorTest {
     }
 
     @Test
-    void aRowOfAnotherTransactionIsNewHoweverSmallItsLsn() {
+    void acceptsRowOfOtherTransactionWithLowerLsn() {
         ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 900, 0));
         assertThat(cursor.takeRow(800, 7, 900)).isFalse();
         assertThat(cursor.takeRow(960, 8, 808)).isTrue();
@@ -44,7 +44,7 @@ class ResumeCursorTest {
     }
 
     @Test
-    void aPreparedTransactionThatCommitsAgainAfterAFailoverIsNotDoubled() {
+    void skipsPreparedTransactionRecommittedAfterFailover() {
         ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 816, 0).onTimeline(2));
         assertThat(cursor.takeRow(800, 8, 900)).isTrue();
 
@@ -57,7 +57,7 @@ class ResumeCursorTest {
     }
 
     @Test
-    void anOpenTransactionHoldsBackTheTimeAcrossAWraparound() {
+    void tracksOldestOpenTransactionAcrossXidWraparound() {
         ResumeCursor cursor = new ResumeCursor(SEED.openSince(1));
         long wrap = 1L << 32;
         cursor.takeOldestOpen(new LogPoint(0, wrap - 1, 0, 2_000), wrap - 5);
@@ -69,7 +69,7 @@ class ResumeCursorTest {
     }
 
     @Test
-    void aSignThatComesDuringTheSearchDoesNotEndIt() {
+    void ignoresCommitMarkersWhileResuming() {
         ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 900, 0));
         cursor.takeCommit(800);
         cursor.takeCommit(856);
@@ -78,7 +78,7 @@ class ResumeCursorTest {
     }
 
     @Test
-    void aCommitMovesThePositionAndAnOlderOneDoesNot() {
+    void advancesOnlyToNewerCommit() {
         ResumeCursor cursor = new ResumeCursor(SEED);
         cursor.takeRow(800, 7, 808);
         cursor.takeCommit(800);
@@ -87,7 +87,7 @@ class ResumeCursorTest {
         assertThat(cursor.position()).isEqualTo(SEED.atCommit(840));
     }
 
-    /** Against a log of transactions that ran side by side, killed again and again between and within batches. */
+    /** Simulates a WAL of concurrent transactions, with repeated crashes between and within batches. */
     @Property(tries = 2000)
     void everyRowIsTakenOnceThroughAnyNumberOfCrashes(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 12) int transactions) {
@@ -104,7 +104,7 @@ class ResumeCursorTest {
         assertThat(published).as("seed " + seed).isEqualTo(expected);
     }
 
-    /** One life: replays from the position, publishes whole batches, dies somewhere unless it is the last. */
+    /** Simulates one run: resumes at the position, publishes whole batches and crashes at random unless it survives. */
     private static Position live(
             List<Transaction> log, Position from, List<String> published, Random random, boolean survives) {
         ResumeCursor cursor = new ResumeCursor(from);
@@ -118,7 +118,7 @@ class ResumeCursorTest {
             }
             for (int i = 0; i < transaction.lsns.size(); i++) {
                 if (random.nextInt(5) == 0) {
-                    cursor.takeCommit(commitSeen); // Debezium beats within transactions too
+                    cursor.takeCommit(commitSeen); // Commit markers may also arrive within a transaction.
                 }
                 if (cursor.takeRow(commitSeen, transaction.txId, transaction.lsns.get(i))) {
                     batch.add(transaction.row(i));
@@ -141,7 +141,7 @@ class ResumeCursorTest {
         return cursor.position();
     }
 
-    /** LSNs are dealt to transactions at random, so that they interleave; a record may hold several rows. */
+    /** Generates randomly interleaved transactions. One WAL record may hold several rows. */
     private static List<Transaction> log(Random random, int count) {
         List<Transaction> open = new ArrayList<>();
         Set<Integer> ids = new LinkedHashSet<>();

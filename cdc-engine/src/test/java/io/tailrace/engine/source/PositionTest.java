@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class PositionTest {
 
     @Test
-    void theTextIsWhatPeopleAndLaterVersionsRead() {
+    void jsonFormatIsStable() {
         Position position =
                 new Position("7713733112675679441", 2, "tailrace_shop_db", 1, 0x16_B374D848L, 748, 0x16_B374D8F0L, 3);
         assertThat(position.text())
@@ -42,14 +42,14 @@ class PositionTest {
     }
 
     @Test
-    void keysOfALaterVersionArePassedOver() {
+    void ignoresUnknownKeys() {
         Position position = Position.seed("s", 1, "slot", 8);
         assertThat(Position.parse(position.text().replace("{", "{\"later\":[1],")))
                 .isEqualTo(position);
     }
 
     @Test
-    void whatIsNoPositionIsSaidToBeNone() {
+    void rejectsInvalidText() {
         for (String text : new String[] {"", "null", "[]", "{", "{\"systemId\":\"s\"}", "x"}) {
             assertThatIllegalArgumentException().as(text).isThrownBy(() -> Position.parse(text));
         }

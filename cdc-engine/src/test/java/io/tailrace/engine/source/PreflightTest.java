@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each refusal in words: what is wrong, from where to where, what to do. */
+/** Tests that each preflight refusal states the problem, the gap and the fix. */
 class PreflightTest {
 
     private static final Preflight PREFLIGHT = new Preflight("shop", "db", "slot", "pub", TableNames.DEFAULT);
@@ -33,19 +33,19 @@ class PreflightTest {
     private static final Position POSITION = new Position("sys", 1, "slot", 1, 0x200, 7, 0x180, 0);
 
     @Test
-    void aSourceAsMigratedHasNoProblem() {
+    void acceptsFreshlyMigratedSource() {
         assertThat(PREFLIGHT.problems(facts())).isEmpty();
         assertThat(start(new Facts(), Optional.empty()))
                 .isEqualTo(Optional.of(Position.seed("sys", 1, "slot", 0x100).tiedTo(TIES)));
         assertThat(start(new Facts(), Optional.of(POSITION)))
-                .as("from a release that did not note them")
+                .as("a position without resource ids")
                 .isEqualTo(Optional.of(POSITION.tiedTo(TIES)));
         assertThat(start(new Facts(), Optional.of(POSITION.tiedTo(TIES))))
                 .isEqualTo(Optional.of(POSITION.tiedTo(TIES)));
     }
 
     @Test
-    void settingsOfTheServer() {
+    void checksServerSettings() {
         assertThat(problems(new Facts().walLevel("replica"))).contains("wal_level is replica. Set wal_level = logical");
         assertThat(problems(new Facts().walSenderTimeout(0))).contains("wal_sender_timeout is 0");
         assertThat(PREFLIGHT.problems(new Facts().inRecovery(true).build()))
@@ -56,7 +56,7 @@ class PreflightTest {
     }
 
     @Test
-    void tablesOfAnotherOwner() {
+    void refusesTablesOfAnotherOwner() {
         assertThat(problems(new Facts().owner(null)))
                 .contains("\"tailrace\".\"source\" has no row", "tailrace db migrate");
         assertThat(problems(new Facts().owner(new Owner("other", "slot", "pub", Optional.empty(), true, ""))))
@@ -71,7 +71,7 @@ class PreflightTest {
     }
 
     @Test
-    void publicationsThatWouldPassRowsOver() {
+    void refusesMisconfiguredPublication() {
         assertThat(problems(new Facts().publication(null)))
                 .contains(
                         "Publication pub is missing",
@@ -107,7 +107,7 @@ class PreflightTest {
     }
 
     @Test
-    void slotsThatCannotBeReadOn() {
+    void refusesMissingOrUnusableSlot() {
         assertThat(problems(new Facts().slot(new Slot("physical", "", "", 0, Optional.empty(), "reserved", ""))))
                 .contains("is a physical slot of plugin ''");
         assertThat(problems(new Facts()
@@ -119,23 +119,23 @@ class PreflightTest {
         assertThat(PREFLIGHT.problems(new Facts()
                         .slot(new Slot("logical", "pgoutput", "db", 0x100, Optional.empty(), "unreserved", ""))
                         .build()))
-                .as("reading is what saves it")
+                .as("an unreserved slot is still readable")
                 .isEmpty();
         assertThat(refusal(new Facts().slot(null), Optional.of(POSITION)))
-                .contains("Slot slot is gone. Rows committed after 0/200 were captured by nobody");
+                .contains("Slot slot is gone. Rows committed after 0/200 were not captured");
         assertThat(refusal(new Facts().slot(null), Optional.empty()))
                 .contains("Slot slot is missing.", "Gap: from 0/100 to 0/1000", "engine recover --accept-gap")
-                .doesNotContain("hold rows already");
+                .doesNotContain("uncaptured rows");
         assertThat(refusal(
                         new Facts().slot(null).owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true, "")),
                         Optional.empty()))
                 .contains("is gone, and so is its position");
         assertThat(refusal(new Facts().slot(null).rowsExist(true), Optional.empty()))
-                .contains("The tables hold rows already, which nobody captured");
+                .contains("The tables already contain uncaptured rows");
     }
 
     @Test
-    void aSlotThatIsInvalidatedNamesWhatPreventsIt() {
+    void advisesHowToPreventSlotInvalidation() {
         Map.of(
                         "idle_timeout", "raise idle_replication_slot_timeout",
                         "wal_level_insufficient", "keep wal_level = logical",
@@ -144,11 +144,11 @@ class PreflightTest {
                         "", "raise max_slot_wal_keep_size")
                 .forEach((reason, advice) -> assertThat(problems(new Facts()
                                 .slot(new Slot("logical", "pgoutput", "db", 0x100, Optional.empty(), "lost", reason))))
-                        .contains("So that it does not happen again: " + advice));
+                        .contains("To prevent this: " + advice));
     }
 
     @Test
-    void aRefusalIsRememberedUntilARecovery() {
+    void storedRefusalAppliesUntilRecovery() {
         Position refused = POSITION.tiedTo(TIES.refused("it was restored from a backup"));
         assertThat(refusal(new Facts(), Optional.of(refused)))
                 .contains("no recovery was run since", "it was restored from a backup");
@@ -156,7 +156,7 @@ class PreflightTest {
     }
 
     @Test
-    void positionsThatDoNotFitTheSource() {
+    void refusesPositionThatDoesNotMatchSource() {
         Facts facts = new Facts();
         assertThat(refusal(
                         facts.owner(new Owner("shop", "slot", "pub", Optional.of(0x100L), true, "")), Optional.empty()))
@@ -165,30 +165,30 @@ class PreflightTest {
                         new Facts().owner(new Owner("shop", "slot", "pub", Optional.of(0x80L), false, "")),
                         Optional.empty()))
                 .contains(
-                        "was moved before anything was read from it: it was made at 0/80 and is confirmed up to 0/100");
+                        "was advanced before the engine first read it: it was created at 0/80 and is confirmed up to 0/100");
         assertThat(refusal(new Facts(), Optional.of(new Position("old", 1, "slot", 1, 0x200, 0, 0, 0))))
                 .contains("another database cluster: its system id is sys, the last position was taken on old");
         assertThat(refusal(
                         new Facts()
                                 .slot(new Slot("logical", "pgoutput", "db", 0x300, Optional.empty(), "reserved", "")),
                         Optional.of(POSITION)))
-                .contains("Rows committed between 0/200 and 0/300 were captured by nobody");
+                .contains("Rows committed between 0/200 and 0/300 were not captured");
         assertThat(refusal(new Facts().flushLsn(0x1F8), Optional.of(POSITION)))
-                .contains("is 0/200, but the log of the database ends at 0/1F8: it was restored from a backup");
+                .contains("is 0/200, but the WAL of the database ends at 0/1F8: it was restored from a backup");
     }
 
     @Test
-    void whatWasMadeAnewUnderTheOldNameIsAnotherThing() {
+    void refusesRecreatedPublicationOrTopic() {
         assertThat(refusal(new Facts(), Optional.of(POSITION.tiedTo(new Ties("0", "e1", "c1")))))
-                .contains("Publication pub was dropped and made again since the last position (0/200)");
+                .contains("Publication pub was dropped and recreated since the last position (0/200)");
         assertThat(refusal(new Facts(), Optional.of(POSITION.tiedTo(new Ties("1", "e0", "c1")))))
-                .contains("Topic shop.raw.events was deleted and made again", "raises the epoch");
+                .contains("Topic shop.raw.events was deleted and recreated", "raises the epoch");
         assertThat(refusal(new Facts(), Optional.of(POSITION.tiedTo(new Ties("1", "e1", "c0")))))
-                .contains("Topic shop.raw.commands was deleted and made again");
+                .contains("Topic shop.raw.commands was deleted and recreated");
     }
 
     @Test
-    void aPromotedStandbyIsFollowedIfItKnowsAllThatWasRead() {
+    void acceptsPromotedStandbyOnlyWithAllPublishedRows() {
         Position later = POSITION.onTimeline(2).tiedTo(TIES);
         assertThat(start(new Facts().timeline(2, new TimelineSwitch(1, 0x200)), Optional.of(POSITION)))
                 .isEqualTo(Optional.of(later));
@@ -197,11 +197,11 @@ class PreflightTest {
         Position heartbeat =
                 Position.seed("sys", 1, "slot", 0x100).atRow(0x100, 7, 0x180, 0).atHeartbeat(0x1C0, 8, 0x1C0, 0);
         assertThat(start(new Facts().timeline(2, new TimelineSwitch(1, 0x1D0)), Optional.of(heartbeat.atCommit(0x200))))
-                .as("it lacks a heartbeat, and no row")
+                .as("the standby lacks only a heartbeat")
                 .isEqualTo(Optional.of(heartbeat.atCommit(0x1D0).onTimeline(2).tiedTo(TIES)));
         assertThat(refusal(
                         new Facts().timeline(2, new TimelineSwitch(1, 0x1B8)), Optional.of(heartbeat.atCommit(0x200))))
-                .as("it may lack the row")
+                .as("the standby may lack the row")
                 .contains("left timeline 1 at 0/1B8");
         assertThat(refusal(new Facts().timeline(3, new TimelineSwitch(2, 0x900)), Optional.of(POSITION)))
                 .contains("timeline 3, which does not descend from timeline 1");
@@ -244,7 +244,7 @@ class PreflightTest {
         return new Publication("1", options, tables, "");
     }
 
-    /** Facts of a healthy source, to be spoilt in one place. */
+    /** Builds a source state that is healthy by default. */
     private static final class Facts {
         private String walLevel = "logical";
         private long walSenderTimeout = 60_000;

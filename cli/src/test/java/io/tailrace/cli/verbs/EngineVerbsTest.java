@@ -115,7 +115,7 @@ class EngineVerbsTest {
 
     private static void assertSaid(Ran ran) {
         assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.out() + ran.err()).contains("somebody moved or re-created the slot");
+        assertThat(ran.out() + ran.err()).contains("the slot was advanced or recreated");
     }
 
     private static JsonNode json(Ran ran) throws Exception {
