@@ -67,7 +67,14 @@ public final class Veil {
         if (values.isEmpty() || text.length() <= MOST_SEARCHED) {
             return text;
         }
-        return text.substring(0, Math.max(0, MOST_SEARCHED - values.get(0).length()));
+        // The first part of a secret that spans the cut would not be recognized.
+        return values.stream().anyMatch(value -> spansCut(text, value)) ? HIDDEN : text.substring(0, MOST_SEARCHED);
+    }
+
+    private static boolean spansCut(String text, String value) {
+        int reach = value.length() - 1;
+        return text.substring(Math.max(0, MOST_SEARCHED - reach), Math.min(text.length(), MOST_SEARCHED + reach))
+                .contains(value);
     }
 
     /** Returns the masked details of an exception and its causes. */

@@ -148,6 +148,15 @@ class SecretPathsTest {
     }
 
     @Test
+    void neverExposesTheStartOfALongSecret() {
+        String secret = "4711" + "k".repeat(200_000);
+        Veil veil =
+                SecretPaths.of(List.of("key")).veil(Bytes.utf8("{\"key\":\"" + secret + "\"}"), JSON, Headers.empty());
+
+        assertThat(veil.over("expected " + secret + " but got " + secret)).doesNotContain("4711");
+    }
+
+    @Test
     void masksWholeMessageForUnreadablePayload() {
         Veil veil = SecretPaths.of(List.of("card")).veil(Bytes.utf8("4711"), "text/plain", Headers.empty());
 
