@@ -202,6 +202,10 @@ public final class CommandExecutor implements Part {
                 }
                 become(State.WAITING, why);
                 pause();
+            } catch (RuntimeException bug) {
+                LOG.error("Bug in the executor's start; restart the executor", bug);
+                become(State.FAILED, bug.toString());
+                return;
             } finally {
                 kafkaKnown.countDown();
             }

@@ -52,6 +52,9 @@ final class DeadLetterSelection {
     List<String> of(TailraceConfig config) {
         List<String> all = everyX(config);
         List<String> wanted = of == null ? all : ConfigOption.items(of);
+        if (wanted.isEmpty()) {
+            throw new UsageError("--channel is empty");
+        }
         for (String x : wanted) {
             if (!all.contains(x)) {
                 throw new UsageError("--channel takes " + String.join(", ", all) + ", not '" + x + "'");
