@@ -3,7 +3,9 @@
 --          because a failover or restore can lose the last commits.
 --   place  the row's position in the queue of its ordering key. A pending row with a place blocks the later rows of the key.
 --   stamp  an update that records a result and raises the revision. It returns no row if the claim is lost.
+--          The new revision exceeds the record's too, because a restored row can be behind its lane.
 -- The functions need READ COMMITTED: a statement after a lock must see the previous holder's commit.
+-- For the same reason the claims are VOLATILE, which gives each statement a new snapshot.
 -- They use SKIP LOCKED instead of NOWAIT, because catching an error costs a subtransaction.
 
 -- Epoch milliseconds, rounded up so that nothing runs early. Never negative; infinity is the largest bigint.
@@ -233,7 +235,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_waiting(
             ${schema}.millis(c.first_failed_at), ${schema}.millis(c.failed_at);
 $sql$;
 
--- Marks a command as dead. With p_halts its key stops until an operator acts.
+-- Marks a command as dead. With p_halts its key stops until an operator acts. One statement does both, so no later
+-- command can run before the router learns of the dead letter.
 CREATE OR REPLACE FUNCTION ${schema}.stamp_dead(
         p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text, p_halts boolean)
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,

@@ -212,7 +212,7 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
 $sql$;
 
 -- Queues events behind the one at p_after, like stamp_behind, and creates missing rows. If an application handles one of them
--- through the inbox at the same time, the primary key decides.
+-- through the inbox at the same time, the primary key decides. An advisory lock for each event could fill the lock table.
 -- Locks: the caller holds the key's lock; a row's own key if it differs; the rows in id order.
 CREATE OR REPLACE FUNCTION ${schema}.stamp_deliveries_behind(
         p_subscription text, p_source text, p_key text, p_after bigint, p_ids uuid[], p_turns integer[], p_places bigint[],

@@ -1,11 +1,12 @@
 -- Events without a row: transactional WAL messages. They cannot be queried or published again.
 
 -- Writes one event and returns its id. Accepts the same values as the outbox table.
+-- SECURITY DEFINER, so that pg_logical_emit_message can be revoked from PUBLIC.
 --
 -- The message is "v1 <lengths>;<values>", in UTF-8 except for a binary payload. Lengths are in bytes and separated by commas, with
 -- '-' for null. The values follow without separators: schema, id, event_name, event_version, ordering_key, content_type, headers,
 -- tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, payload, payload_binary. Every engine on this database
--- receives the message and filters by schema.
+-- receives the message and filters by schema. record_send is not used, because its output depends on the client's encoding.
 --
 -- A message too large for its topic would lose its payload, so it is refused. The limit is the database's setting
 -- tailrace.max_message_bytes, by default 960 KiB for topics of 1 MiB. A session or role can only lower it. The record must also fit

@@ -66,6 +66,8 @@ $sql$;
 -- PostgreSQL refuses UPDATE and DELETE on a table without a replica identity once any publication publishes them, and the captured
 -- tables have no key. A new partition does not inherit the setting, so migrations and executors call this again. Returns the changed
 -- tables.
+-- The identity is set before a publication needs it, or cancel_command would fail in applications' transactions until then. An event
+-- trigger could cover new partitions, but only a superuser can create one.
 -- Locks: each changed table, exclusively.
 CREATE OR REPLACE FUNCTION ${schema}.set_replica_identity() RETURNS SETOF text
     LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
