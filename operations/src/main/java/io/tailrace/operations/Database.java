@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Connections for an operator's few statements: short-lived, autocommitting, with an end to everything. */
+/**
+ * Runs an operator's SQL statements on a source database. Each call opens its own connection, with auto-commit and
+ * timeouts.
+ */
 public final class Database {
 
     private final SourceConfig source;
@@ -19,12 +22,14 @@ public final class Database {
         this.source = source;
     }
 
-    /** Work with a connection. */
     public interface Work<T> {
         T with(Connection connection) throws SQLException;
     }
 
-    /** @throws OperationFailed naming the database */
+    /**
+     * @param what the operation, for the error message, such as "listing commands"
+     * @throws OperationFailed if a statement fails; the message names the database
+     */
     public <T> T call(String what, Work<T> work) {
         try (Connection connection = Sessions.of(source, Purpose.OPERATOR).open()) {
             T result = work.with(connection);
@@ -40,17 +45,19 @@ public final class Database {
         }
     }
 
-    /** The rows of one statement. */
     public <T> List<T> list(String what, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
         return call(what, connection -> Sql.list(connection, sql, mapper, parameters));
     }
 
-    /** For a statement that always returns a row. */
+    /** Runs a query that always returns a row. */
     public <T> T one(String what, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
         return list(what, sql, mapper, parameters).get(0);
     }
 
-    /** Works in a read-only transaction. It fails where a policy hides rows, which would be taken for deleted. */
+    /**
+     * Runs the callback in a read-only transaction. Fails if a row security policy applies, because hidden rows would
+     * appear to be deleted.
+     */
     public <T> T read(String what, Work<T> work) {
         return call(what, connection -> {
             connection.setReadOnly(true);
@@ -60,7 +67,7 @@ public final class Database {
         });
     }
 
-    /** Empty for a text that cannot be the id of a row. */
+    /** Returns empty if the text is not a UUID. */
     public static Optional<UUID> uuid(String text) {
         try {
             return Optional.of(UUID.fromString(text));

@@ -1,11 +1,13 @@
 package io.tailrace.operations;
 
-/** An operation could not be done because of something outside: its message names it in words for people. */
+/**
+ * Thrown when an operation fails for an external reason, such as an unreachable database. The message is written for
+ * operators.
+ */
 public final class OperationFailed extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** For what failed without an exception. */
     public OperationFailed(String what) {
         super(what);
     }

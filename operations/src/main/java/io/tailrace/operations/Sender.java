@@ -17,7 +17,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 
-/** Writes records outside a transaction. Opens its producer for the first record. Used by one thread. */
+/** Sends records to Kafka synchronously, without a transaction. The producer is opened on first use. Not thread-safe. */
 public final class Sender implements AutoCloseable {
 
     private static final int MAX_BLOCK_MS = 30_000;
@@ -29,13 +29,13 @@ public final class Sender implements AutoCloseable {
         this.config = config;
     }
 
-    /** A record of the operations topic, which says who did what. The key must be unique, since the topic is compacted. */
+    /** Builds an audit record for the operations topic. The key must be unique, because the topic is compacted. */
     public static ProducerRecord<byte[], byte[]> note(Topics topics, String key, String line) {
         byte[] value = Bytes.utf8(OneLine.whole(line)).array();
         return new ProducerRecord<>(topics.operations(), 0, Bytes.utf8(key).array(), value);
     }
 
-    /** Writes records of one topic, and waits until the broker has them all. */
+    /** Sends records of one topic and waits until the broker has acknowledged them all. */
     public void write(List<ProducerRecord<byte[], byte[]>> records) {
         var sent = records.stream().map(record -> producer().send(record)).toList();
         try {

@@ -11,14 +11,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as the outbox or the raw topic holds it.
+ * The headers and payload of an event, as read from the outbox table or the raw topic.
  *
- * @param headers without those of a delivery
- * @param payload absent when the event has none
+ * @param headers without Tailrace's delivery headers
+ * @param payload null if the event has none
  */
 public record StoredEvent(Headers headers, @Nullable Bytes payload) {
 
-    /** Empty if the raw record lacks its payload, which was too large. */
+    /** Returns empty if the payload was too large and was omitted from the raw record. */
     public static Optional<StoredEvent> of(ConsumerRecord<byte[], byte[]> record) {
         Headers headers = KafkaHeaders.from(record.headers());
         Bytes payload = record.value() == null ? null : Bytes.of(record.value());
@@ -27,7 +27,7 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
                 : Optional.of(new StoredEvent(headers.withoutDelivery(), payload));
     }
 
-    /** The payload and the own headers of an outbox row; empty if the headers cannot be read. */
+    /** Reads the payload and application headers of an outbox row. Returns empty if the headers cannot be parsed. */
     public static Optional<StoredEvent> of(ResultSet row) throws SQLException {
         String json = row.getString("payload");
         byte[] binary = row.getBytes("payload_binary");

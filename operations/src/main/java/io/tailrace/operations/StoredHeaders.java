@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the headers column of a row. PostgreSQL stores JSON texts that its own functions refuse, such as one with {@code \u0000}, and its
- * error quotes them: so the column is read as text and parsed here.
+ * Parses the JSON {@code headers} column of a row. This is not done in SQL: PostgreSQL stores JSON that its own
+ * functions reject, such as {@code \u0000}, and its error message would quote the value.
  */
 public final class StoredHeaders {
 
@@ -22,9 +22,9 @@ public final class StoredHeaders {
     private StoredHeaders() {}
 
     /**
-     * The texts of the object, as the engine takes them; none of a column that is null or no object.
+     * Returns the string members of the object, as the engine does. Null or a non-object yields no headers.
      *
-     * @return empty when it cannot be read
+     * @return empty if the JSON cannot be parsed
      */
     public static Optional<Headers> read(@Nullable String json) {
         Headers.Builder headers = Headers.builder();

@@ -3,14 +3,13 @@ package io.tailrace.operations;
 import java.time.Instant;
 
 /**
- * A span of time.
+ * A time range that selects dead letters or events.
  *
  * @param since inclusive; {@link Instant#MIN} for no lower bound
  * @param until exclusive; {@link Instant#MAX} for no upper bound
  */
 public record TimeWindow(Instant since, Instant until) {
 
-    /** Has no bounds. */
     public static final TimeWindow ALWAYS = new TimeWindow(Instant.MIN, Instant.MAX);
 
     public TimeWindow {

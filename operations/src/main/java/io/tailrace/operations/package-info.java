@@ -1,5 +1,6 @@
 /**
- * What operators ask and change, without a console. This package holds the database and Kafka access that its subpackages share.
+ * Implements operator actions and background upkeep, independently of the command line. This package holds the database
+ * and Kafka access that its subpackages share.
  */
 @NullMarked
 package io.tailrace.operations;

@@ -24,7 +24,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
-/** Topics of a namespace with dead letters in them, as a router would have written them. */
+/** Creates the topics of a test namespace and writes dead letters to them as the router does. */
 public final class ParkedRows {
 
     private static final int PARTITIONS = 4;
@@ -86,15 +86,15 @@ public final class ParkedRows {
                 });
     }
 
-    /** Rows {@code 0 … count-1}, ids {@code row-<n>}, spread over keys {@code key-<n % keys>}, one after the other in the raw topic. */
+    /** Writes dead letters with ids {@code row-<n>}, keys {@code key-<n % keys>} and raw offsets {@code n}, from 0. */
     public void parkEvents(int count, int keys) {
-        // Backwards: the order of the dead letters is not the order of the rows.
+        // Write in reverse, so that topic order differs from row order.
         write(IntStream.iterate(count - 1, n -> n >= 0, n -> n - 1)
                 .mapToObj(n -> record(Topics.EVENTS, "row-" + n, "key-" + n % keys, n, "inline", "{\"n\":" + n + "}"))
                 .toList());
     }
 
-    /** An event, id {@code row-<offset>}. */
+    /** Writes an event's dead letter with the id {@code row-<offset>}. */
     public void parkRow(int offset, String key) {
         write(List.of(record(Topics.EVENTS, "row-" + offset, key, offset, "inline", "{}")));
     }
@@ -103,7 +103,7 @@ public final class ParkedRows {
         write(List.of(record(x, rowId, key, 0, payload, value)));
     }
 
-    /** A letter of the key {@code k}, or with a null value the router's tombstone for it. */
+    /** Writes a dead letter with the key {@code k}, or its tombstone if the value is null. */
     public void parkAt(String x, String rowId, String source, int offset, @Nullable String value) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", offset, "inline", String.valueOf(value));
         Headers headers = KafkaHeaders.from(letter.headers()).with(HeaderName.CE_SOURCE, source);
@@ -111,7 +111,7 @@ public final class ParkedRows {
                 letter.topic(), null, letter.key(), value == null ? null : letter.value(), KafkaHeaders.to(headers))));
     }
 
-    /** A letter that was written, and whose row failed last, so long ago. */
+    /** Backdates both the record timestamp and the failure time. */
     public void parkLongAgo(String x, String rowId, @Nullable String key, Duration age) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, key, 0, "inline", "{}");
         long then = System.currentTimeMillis() - age.toMillis();
@@ -122,7 +122,10 @@ public final class ParkedRows {
                 letter.topic(), null, then, letter.key(), letter.value(), KafkaHeaders.to(headers))));
     }
 
-    /** The letter of a row with secrets: neither payload nor the value of the header {@code token}, but where it was read. */
+    /**
+     * Writes the dead letter of a row with secrets. It has the raw offset, but no payload and no value for the header
+     * {@code token}.
+     */
     public void parkReference(String rowId, String payload, int partition, long offset) {
         ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", (int) offset, payload, "");
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
@@ -135,7 +138,7 @@ public final class ParkedRows {
                 new ProducerRecord<>(letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.to(headers))));
     }
 
-    /** The record of a row as it was captured, in partition 0. */
+    /** Writes an event to partition 0 of the raw topic. */
     public void capture(String rowId, String payload, String token) {
         ProducerRecord<byte[], byte[]> row = record(Topics.EVENTS, rowId, "k", 0, "inline", payload);
         Headers headers = KafkaHeaders.from(row.headers()).toBuilder()
@@ -145,7 +148,7 @@ public final class ParkedRows {
                 config.topicNames().rawEvents(), 0, row.key(), row.value(), KafkaHeaders.to(headers))));
     }
 
-    /** A row that was too large for the engine to send; when not even its headers fitted, the letter has fewer of them. */
+    /** Writes the dead letter of a row that was too large for the engine to send. */
     public void parkTooLarge(String rowId, boolean isBare) {
         ProducerRecord<byte[], byte[]> letter = record(Topics.EVENTS, rowId, "k", 0, "omitted", "");
         Headers.Builder headers = KafkaHeaders.from(letter.headers()).toBuilder()
@@ -158,7 +161,7 @@ public final class ParkedRows {
                 letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.to(headers.build()))));
     }
 
-    /** A row that the engine could not read; of a command an executor has written the stage. */
+    /** Writes the dead letter of a record that could not be parsed at the given stage. */
     public void parkMalformed(String x, String rowId, String stage) {
         ProducerRecord<byte[], byte[]> letter = record(x, rowId, "k", 0, "inline", "{}");
         Headers headers = KafkaHeaders.from(letter.headers()).toBuilder()
@@ -171,8 +174,8 @@ public final class ParkedRows {
 
     public void write(List<ProducerRecord<byte[], byte[]>> records) {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
-        // A partition that was made a moment ago may refuse the first batch and take the second; the first is then out
-        // of order for ever.
+        // A new partition may reject the first batch and accept the second, which leaves the first permanently out of
+        // sequence.
         settings.put("max.in.flight.requests.per.connection", 1);
         try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(settings)) {
             List<Future<RecordMetadata>> sent =

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class StoredHeadersTest {
 
     @Test
-    void textsAreReadAsTheEngineReadsThemAndWhatIsNoObjectHasNone() {
+    void readsOnlyStringMembersOfAnObject() {
         assertThat(StoredHeaders.read(
                         "{\"a\": \"x\\u0000\", \"b\": 1, \"c\": {\"d\": [\"e\"]}, \"a\": \"again\", \"f\": \"ü\"}"))
                 .contains(Headers.builder()
@@ -21,7 +21,7 @@ class StoredHeadersTest {
     }
 
     @Test
-    void whatCannotBeReadIsNotThrown() {
+    void returnsEmptyForUnparsableJson() {
         assertThat(StoredHeaders.read("{\"a\": " + "[".repeat(2_000) + "]".repeat(2_000) + "}"))
                 .isEmpty();
     }

@@ -22,7 +22,7 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The tables of a test, and its slot: the test is the engine. */
+/** Inserts and reads test rows, and advances the replication slot in place of an engine. */
 public final class Tables {
 
     public final TailraceConfig config;
@@ -50,7 +50,7 @@ public final class Tables {
         return new Tables(stack, config);
     }
 
-    /** Deletes what partition 0 of a topic holds, as retention does where nothing is new. */
+    /** Deletes all records of partition 0, as retention does on an idle topic. */
     public void expire(String topic) throws ExecutionException, InterruptedException {
         try (Admin admin = stack.admin()) {
             admin.deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(-1)))
@@ -69,7 +69,7 @@ public final class Tables {
         stack.execute("DELETE FROM tailrace.dated_event WHERE id = '" + id(n) + "'");
     }
 
-    /** @param doneAge null when it is not */
+    /** @param doneAge an SQL interval; null for an unfinished command */
     public void command(int n, String status, @Nullable String doneAge, String runAt) throws SQLException {
         String completed = doneAge == null ? "NULL" : "now() - interval '" + doneAge + "'";
         stack.execute(
@@ -78,7 +78,7 @@ public final class Tables {
                         + ", now() - interval '60 days')");
     }
 
-    /** It was stamped, and stands in its key. */
+    /** Gives a command a key and a place, as an executor's stamp does. */
     public void standing(int n, String key, int place) throws SQLException {
         set(n, "ordering_key = '" + key + "', place = " + place + ", turn = greatest(turn, 1)");
     }
@@ -88,7 +88,7 @@ public final class Tables {
                 + id(n) + "', 'COMPLETED', now() - interval '" + doneAge + "')");
     }
 
-    /** One that waits at its place, and was stamped first an hour ago. Its event was captured in partition 0. */
+    /** Inserts a pending inbox row that is an hour old and refers to raw partition 0. */
     public void waitingDelivery(String subscription, int n, String key, int place, String notBefore, int rawOffset)
             throws SQLException {
         stack.execute(
@@ -100,7 +100,6 @@ public final class Tables {
                         + ", now() - interval '1 hour')");
     }
 
-    /** One that died so long ago. */
     public void deadDelivery(String subscription, int n, String age) throws SQLException {
         stack.execute(
                 "INSERT INTO tailrace.delivery (subscription, event_id, source, status, turn, failed_at, announced_at) VALUES ('"
@@ -117,14 +116,14 @@ public final class Tables {
         stack.execute("UPDATE tailrace.internal_command SET " + set + " WHERE id = '" + id(n) + "'");
     }
 
-    /** The engine has read all there is. */
+    /** Advances the slot to the end of the WAL. */
     public void readAll() throws SQLException {
         stack.execute(
                 "SELECT pg_logical_emit_message(true, 'tailrace.heartbeat', '')",
                 "SELECT pg_replication_slot_advance('" + config.slot() + "', pg_current_wal_insert_lsn())");
     }
 
-    /** An engine that reads all there is, again and again, until it is closed. */
+    /** Keeps advancing the slot in a background thread until closed. */
     public Reading reading() {
         CountDownLatch closed = new CountDownLatch(1);
         Thread engine = new Thread(() -> {
@@ -143,13 +142,12 @@ public final class Tables {
         };
     }
 
-    /** To be closed. */
     public interface Reading extends AutoCloseable {
         @Override
         void close() throws InterruptedException;
     }
 
-    /** Ids of all tables, the last two digits. */
+    /** Returns the {@link #id} numbers of all outbox, command and inbox rows. */
     public Set<Integer> rows() throws SQLException {
         Set<Integer> rows = new TreeSet<>();
         try (Connection connection = stack.connect();

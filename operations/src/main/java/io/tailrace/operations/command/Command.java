@@ -6,11 +6,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A command as its row tells it. Instants are text as PostgreSQL writes them in ISO form and in UTC, because a row may hold
- * {@code infinity} and years that a Java instant prints differently.
+ * A row of the command table, without its payload, as shown to operators.
  *
- * @param status of the row
- * @param lastError bounded and redacted by who wrote it; empty when none failed
+ * @param lastError already truncated and redacted; empty if no attempt has failed
  */
 public record Command(
         UUID id,
@@ -22,20 +20,22 @@ public record Command(
         Optional<String> dedupKey,
         String lastError) {
 
-    /** The states of a command. */
     public enum Status {
         PENDING,
         COMPLETED,
         DEAD,
         CANCELLED;
 
-        /** In lower case, as operators write it. */
+        /** Returns the lower-case name used on the command line. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Its instants. */
+    /**
+     * The timestamps of a command, as ISO 8601 text in UTC. They are text because a row may hold {@code infinity}, or a
+     * year that Java formats differently.
+     */
     public record Timing(
             String createdAt,
             String runAt,
@@ -45,13 +45,13 @@ public record Command(
             Optional<String> completedAt) {}
 
     /**
-     * How far it came.
+     * The retry and ordering state of a command.
      *
-     * @param attempts used so far
-     * @param turn the fence
-     * @param place {@code <epoch>:<offset>} of a row that waits or died
-     * @param reason why it is dead
-     * @param hold the name that holds it back
+     * @param attempts failed attempts so far
+     * @param turn the row's fencing counter
+     * @param place {@code <epoch>:<offset>} of a waiting or dead row
+     * @param reason why the command is dead
+     * @param hold the paused name that the command waits for
      */
     public record Delivery(
             int attempts, int turn, Optional<String> place, Optional<String> reason, Optional<String> hold) {}

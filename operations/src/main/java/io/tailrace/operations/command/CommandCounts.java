@@ -1,12 +1,12 @@
 package io.tailrace.operations.command;
 
 /**
- * Commands by what they wait for, or what became of them. Each is in one of these, but for {@code pending}, which is the sum of
- * {@code due}, {@code scheduled} and {@code blocked}.
+ * The number of commands in each state.
  *
- * @param due may run now
- * @param scheduled not yet, by {@code run_at} or the wait after a failure
- * @param blocked may run but for an earlier row of their key that waits, or for a name that is held
+ * @param pending the sum of {@code due}, {@code scheduled} and {@code blocked}
+ * @param due ready to run now
+ * @param scheduled waiting for {@code run_at} or a retry delay
+ * @param blocked waiting for an earlier row of their key, or for a paused name to be resumed
  */
 public record CommandCounts(
         long pending, long due, long scheduled, long blocked, long completed, long dead, long cancelled) {}

@@ -29,12 +29,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of a database: counted, listed, shown, and changed by the functions of its schema, which take the row and tell the
- * router through the WAL in one transaction. Opens a connection for each call. Thread-safe.
+ * Counts, lists and changes the commands of one database for operators. A change locks the row and notifies the router
+ * through the WAL in one transaction. Opens a connection for each call. Thread-safe.
  */
 public final class Commands {
 
-    /** Rows of one list: more is for SQL. */
     public static final int MOST_LISTED = 10_000;
 
     private static final String COLUMNS = """
@@ -45,7 +44,7 @@ public final class Commands {
                     .map(Commands::utc)
                     .toList()));
 
-    /** A row that never was stamped stands behind all of its key that wait: its place will be behind theirs. */
+    /** A row without a place counts as last in its key, because its place will be higher than all existing ones. */
     private static final String COUNTS = """
             SELECT count(*) FILTER (WHERE state IN ('due', 'scheduled', 'blocked')), count(*) FILTER (WHERE state = 'due'),
                 count(*) FILTER (WHERE state = 'scheduled'), count(*) FILTER (WHERE state = 'blocked'),
@@ -83,37 +82,37 @@ public final class Commands {
         this.isDryRun = isDryRun;
     }
 
-    /** One that tells what would be answered, and takes every change back: nobody hears of it. */
+    /** Returns an instance that reports the result of each change and then rolls the change back. */
     public static Commands dryRun(SourceConfig source) {
         return new Commands(source, true);
     }
 
-    /** What a function answered. */
+    /** The result of an action on a command, as returned by the schema's SQL functions. */
     public enum Answer {
         OK,
-        /** A worker has the row now. */
+        /** The row is locked, usually by a worker. */
         RUNNING,
         NOT_FOUND,
         NOT_PENDING,
         NOT_DEAD,
-        /** It has no key that could stop at it. */
+        /** The command has no ordering key, so there is nothing to skip. */
         NOT_HALTED,
-        /** Another row of its key stands before it. */
+        /** The key has an earlier row. */
         NOT_HEAD,
-        /** A younger pending command has its dedup key. */
+        /** A newer pending command has the same dedup key. */
         DUPLICATE;
 
-        /** In lower case with hyphens. */
+        /** Returns the name in lower case with hyphens. */
         public String text() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
     /**
-     * Which commands are meant.
+     * Criteria for listing commands.
      *
-     * @param name this one, or with {@code .*} at its end all that begin so
-     * @param limit 1 to {@value #MOST_LISTED}
+     * @param name an exact name, or a prefix followed by {@code .*}
+     * @param limit 1 to {@link #MOST_LISTED}
      */
     public record Filter(Optional<Status> status, Optional<String> name, Optional<String> orderingKey, int limit) {
         public Filter {
@@ -124,7 +123,7 @@ public final class Commands {
         }
     }
 
-    /** How many there are of each state, zeros included. Reads the whole table. */
+    /** Counts commands by status, including zero counts. Scans the whole table. */
     public Map<Status, Long> count(Optional<String> name) {
         Map<Status, Long> counts = new EnumMap<>(Status.class);
         EnumSet.allOf(Status.class).forEach(status -> counts.put(status, 0L));
@@ -134,7 +133,7 @@ public final class Commands {
         return counts;
     }
 
-    /** The same by what pending ones wait for. Reads the whole table. */
+    /** Like {@link #count}, but splits pending commands into due, scheduled and blocked. */
     public CommandCounts counts(Optional<String> name) {
         Sql.RowMapper<CommandCounts> counts = row -> new CommandCounts(
                 row.getLong(1),
@@ -147,7 +146,7 @@ public final class Commands {
         return database.one("counting commands", COUNTS.formatted(table), counts, like(name));
     }
 
-    /** The youngest first. */
+    /** Returns the matching commands, newest first. */
     public List<Command> list(Filter filter) {
         Map<String, String> conditions = new LinkedHashMap<>();
         conditions.put("command_name LIKE ?", like(filter.name()));
@@ -159,16 +158,16 @@ public final class Commands {
                 "listing commands", sql, Commands::command, conditions.values().toArray());
     }
 
-    /** One command. */
     public Optional<Command> find(UUID id) {
         String sql = "SELECT " + COLUMNS + " FROM " + table + " WHERE id = ?";
         return database.call("reading a command", connection -> Sql.first(connection, sql, Commands::command, id));
     }
 
     /**
-     * The payload of one command, to be looked at: text as it stands, bytes as {@code \x} and hex; empty when it has none.
+     * Returns a command's payload for display, or empty if it has none. Binary data is shown as {@code \x} and hex
+     * digits.
      *
-     * @param secrets of commands of its name, which are cut out; a payload that they cannot be cut out of is not shown
+     * @param secrets the paths to redact; a payload that cannot be redacted is masked entirely
      */
     public Optional<String> payload(UUID id, SecretPaths secrets) {
         String sql = "SELECT payload::text, payload_binary, content_type FROM " + table + " WHERE id = ?";
@@ -193,40 +192,42 @@ public final class Commands {
                         .orElse(Veil.HIDDEN));
     }
 
-    /** PENDING → CANCELLED. */
+    /** Cancels a pending command. */
     public Answer cancel(UUID id) {
         return act("cancel_command", id);
     }
 
-    /** A pending command becomes due now. */
+    /** Makes a pending command due now. */
     public Answer runNow(UUID id) {
         return act("run_command_now", id);
     }
 
-    /** DEAD → PENDING with a new budget. */
+    /** Makes a dead command pending and resets its attempts. */
     public Answer requeue(UUID id) {
         return act("requeue_command", id);
     }
 
-    /** The key of a dead command goes on without it. */
+    /** Lets a stopped key continue past its dead command. */
     public Answer skip(UUID id) {
         return act("skip_command", id);
     }
 
-    /** A pending command becomes due at another instant. */
+    /** Changes the due time of a pending command. */
     public Answer reschedule(UUID id, OffsetDateTime runAt) {
         return act("reschedule_command", id, runAt);
     }
 
     /**
-     * DEAD → CANCELLED: the command cannot be requeued any more. The router is told if it has a key. Its dead letter stays.
+     * Cancels a dead command, so that it can no longer be replayed. Notifies the router if the command has a key. The
+     * dead letter is not removed.
      *
-     * @param releasesKey whether to cancel a row that stops its key; otherwise the answer is RUNNING, as for a locked row
+     * @param releasesKey whether to cancel a row that stops its key; if false, such a row yields RUNNING, like a locked
+     *     row
      */
     public Answer giveUp(UUID id, boolean releasesKey) {
         String sql = GIVE_UP.formatted(table, tables.qualified("emit_control"));
         boolean isCancelled = change(
-                "giving up a command",
+                "cancelling a dead command",
                 connection ->
                         Sql.first(connection, sql, row -> id, id, releasesKey).isPresent());
         return isCancelled
@@ -239,7 +240,7 @@ public final class Commands {
         return Answer.valueOf(change(function, connection -> call(connection, tables.qualified(function), arguments)));
     }
 
-    /** Calls a function that returns a text. */
+    /** Calls an SQL function that returns text. */
     static String call(Connection connection, String function, Object... arguments) throws SQLException {
         String parameters = String.join(", ", Collections.nCopies(arguments.length, "?"));
         return Sql.one(connection, "SELECT " + function + "(" + parameters + ")", row -> row.getString(1), arguments);
@@ -289,7 +290,7 @@ public final class Commands {
         return name.map(Commands::like).orElse("%");
     }
 
-    /** The name itself, or with {@code .*} everything below it. */
+    /** Converts an exact name, or a prefix followed by {@code .*}, to a LIKE pattern. */
     public static String like(String name) {
         boolean below = name.endsWith(".*");
         String literal = (below ? name.substring(0, name.length() - 1) : name)
@@ -299,7 +300,7 @@ public final class Commands {
         return below ? literal + "%" : literal;
     }
 
-    /** Milliseconds are enough to read; the exact instant stays in the row. */
+    /** Returns SQL that formats a timestamp column in UTC, truncated to milliseconds. */
     private static String utc(String column) {
         return "CASE WHEN isfinite(%1$s) THEN to_char(%1$s AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"') ELSE %1$s::text END AS %1$s"
                 .formatted(column);

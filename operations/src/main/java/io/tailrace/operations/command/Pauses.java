@@ -11,14 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Names whose commands, or whose events of one subscription, do not run for now. They stand in the database, so restarts forget none.
- * Executors hear of a change within a second; a row that runs meanwhile runs to its end. Opens a connection for each call. Thread-safe.
+ * Pauses and resumes command names, or the event names of one subscription. Pauses are stored in the database and
+ * survive restarts. Executors see a change within a second; a running handler is not interrupted. Opens a connection
+ * for each call. Thread-safe.
  */
 public final class Pauses {
 
     private static final String HELD_COMMANDS = "SELECT count(*) FROM %s c WHERE c.hold = p.name";
 
-    /** One that is paused whole has all that are held, whichever name it was that they met. */
+    /** The pause {@code *} counts all paused rows of the subscription, regardless of their name. */
     private static final String HELD_EVENTS =
             "SELECT count(*) FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')";
 
@@ -32,7 +33,7 @@ public final class Pauses {
     private final TableNames tables;
     private final String subscription;
 
-    /** Of commands. */
+    /** Manages the pauses of commands. */
     public Pauses(SourceConfig source) {
         this(source, Topics.COMMANDS);
     }
@@ -43,42 +44,38 @@ public final class Pauses {
         this.subscription = subscription;
     }
 
-    /**
-     * Of the events of a subscription; there the name {@code *} is all of them.
-     *
-     * @param subscription its name
-     */
+    /** Manages the pauses of a subscription, where the name {@code *} matches all events. */
     public static Pauses ofEvents(SourceConfig source, String subscription) {
         return new Pauses(source, subscription);
     }
 
     /**
-     * A name that is held.
+     * A paused command name or event name.
      *
-     * @param since when it was stopped, in ISO form and UTC
-     * @param by who stopped it
-     * @param note why
-     * @param rows commands or events that have met it and wait; those behind them on their keys are not counted
+     * @param since when it was paused, as ISO 8601 in UTC
+     * @param by who paused it
+     * @param note the reason given
+     * @param rows rows waiting for this pause, excluding rows that are blocked behind them
      */
     public record Pause(
             String name, HoldKind kind, String since, Optional<String> by, Optional<String> note, long rows) {}
 
-    /** All of them, by name. */
+    /** Returns all pauses, sorted by name. */
     public List<Pause> list() {
         String held = isOfCommands()
                 ? HELD_COMMANDS.formatted(tables.qualified(tables.internalCommand()))
                 : HELD_EVENTS.formatted(tables.qualified(TableNames.DELIVERY));
         String sql = LIST.formatted(held, tables.qualified("pause"));
-        return database.list("reading what is paused", sql, Pauses::pause, subscription);
+        return database.list("listing pauses", sql, Pauses::pause, subscription);
     }
 
     /**
-     * Rows of this name wait, without using an attempt, until it is resumed.
+     * Pauses a name. Its rows wait, without using an attempt, until it is resumed.
      *
-     * @param name as it stands in the rows, version included; any text, since rows hold any
-     * @param by who does it, to be kept
-     * @param note why, to be kept
-     * @return false if it was paused already
+     * @param name as stored in the rows, including the version; not validated, because rows may hold any text
+     * @param by the operator, stored with the pause
+     * @param note the reason, stored with the pause
+     * @return false if the name was already paused
      */
     public boolean pause(String name, String by, String note) {
         return isOfCommands()
@@ -87,9 +84,9 @@ public final class Pauses {
     }
 
     /**
-     * Rows of this name run again, whoever had stopped them: those that waited in the order in which they would have run.
+     * Resumes a name, whether an operator or an executor paused it. Waiting rows run in their original order.
      *
-     * @return false if nothing held it
+     * @return false if the name was not paused
      */
     public boolean resume(String name) {
         return isOfCommands()

@@ -31,14 +31,15 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 
 /**
- * Dead letters of events whose payload stayed in the outbox, because it did not fit or because the row has secrets: whether it can be had
- * and fits now, and the letter with it. What the outbox has no more is looked for in the raw topic. One for each replay; used by one thread.
+ * Restores the payload and secret headers that were omitted from an event's dead letter, so that it can be replayed.
+ * They are omitted when the row is too large or has secrets. Reads the outbox table, falls back to the raw topic, and
+ * checks that the result fits the topics. One instance per replay. Not thread-safe.
  */
 final class ClaimChecks implements AutoCloseable {
 
     /**
-     * Ids are given by applications and stand in headers that many can read: a row gives its payload only to a dead letter of its own name,
-     * key and tenant.
+     * Matches name, key and tenant as well as the id. Applications choose ids and headers expose them, so an id alone
+     * must not give access to a payload.
      */
     private static final String OWN_ROWS = """
             FROM unnest(?::text[], ?::uuid[], ?::text[], ?::text[], ?::text[]) l (letter, id, name, key, tenant)
@@ -59,7 +60,7 @@ final class ClaimChecks implements AutoCloseable {
             HeaderName.CE_PARTITIONKEY,
             HeaderName.CE_TENANTID);
 
-    /** @param isRaw whether it was found in the raw topic, where an offset tells apart rows that share an id */
+    /** @param isRaw whether the payload is in the raw topic, where the offset distinguishes rows that share an id */
     private record Found(int rows, int payloadBytes, boolean isRaw) {}
 
     private final TailraceConfig config;
@@ -71,7 +72,7 @@ final class ClaimChecks implements AutoCloseable {
 
     private final RecordsByOffset raw;
 
-    /** By {@code ce_source}: why nothing can be read there. */
+    /** Database error messages by {@code ce_source}. */
     private final Map<String, String> troubles = new HashMap<>();
 
     private String tooSmall = "";
@@ -82,7 +83,10 @@ final class ClaimChecks implements AutoCloseable {
         config.eachSource().forEach(one -> sources.put(one.ceSource(), one.source()));
     }
 
-    /** Looks at the rows of those letters that lack their payload. Nobody else's replay depends on whether that works. */
+    /**
+     * Looks up the location and size of omitted payloads. A database failure affects only the dead letters that need
+     * that database.
+     */
     void look(List<DeadLetter> letters) {
         found.clear();
         troubles.clear();
@@ -110,12 +114,12 @@ final class ClaimChecks implements AutoCloseable {
         });
     }
 
-    /** The size of the payload that a replay writes. */
+    /** Returns the size of the payload that a replay would write. */
     long weight(DeadLetter letter) {
         return (long) letter.payloadBytes() + found(letter).payloadBytes();
     }
 
-    /** Whether it would be replayed, as far as a look tells. */
+    /** Decides from the last {@link #look} whether the dead letter can be replayed. */
     Row judged(DeadLetter letter) {
         Row replayable = new Row(letter, Outcome.WOULD_REPLAY);
         return letter.needsItsRow()
@@ -123,7 +127,10 @@ final class ClaimChecks implements AutoCloseable {
                 : replayable;
     }
 
-    /** The letter with its payload; empty when the row has changed since the look so that it cannot be had. */
+    /**
+     * Returns the dead letter with its payload, or empty if the payload has become unavailable or too large since
+     * {@link #look}.
+     */
     Optional<DeadLetter> redeemed(DeadLetter letter) {
         if (!letter.needsItsRow()) {
             return Optional.of(letter);
@@ -146,12 +153,15 @@ final class ClaimChecks implements AutoCloseable {
             Bytes secret = event.headers().text(entry.key()).map(Bytes::utf8).orElse(null);
             headers.add(entry.key(), entry.value() == null ? secret : entry.value());
         });
-        // The capture no longer fails. The reason stays until the row has succeeded.
+        // The capture failure is resolved, so remove the stage. The reason stays until the row succeeds.
         headers.put(HeaderName.PAYLOAD, hasNone ? "null" : "inline").remove(HeaderName.STAGE);
         return Optional.of(letter.with(headers.build(), payload));
     }
 
-    /** Reads the rows of letters of one source, by {@link DeadLetter#key()}. Index: id; no lock. */
+    /**
+     * Reads the outbox rows of dead letters of one source, by {@link DeadLetter#key()}. Uses the id index and takes no
+     * locks.
+     */
     private <T> Map<String, T> inOutbox(String sql, List<DeadLetter> letters, Sql.RowMapper<T> mapper) {
         List<DeadLetter> ofRows =
                 letters.stream().filter(letter -> letter.uuid().isPresent()).toList();
@@ -160,7 +170,7 @@ final class ClaimChecks implements AutoCloseable {
         }
         SourceConfig source = Objects.requireNonNull(sources.get(ofRows.get(0).source()));
         String table = source.tables().qualified(source.tables().outbox());
-        return new Database(source).read("looking at " + table, connection -> {
+        return new Database(source).read("reading " + table, connection -> {
             List<Array> columns = new ArrayList<>();
             columns.add(Sql.array(connection, "text", ofRows, DeadLetter::key));
             columns.add(Sql.array(connection, "text", ofRows, DeadLetter::rowId));
@@ -175,7 +185,7 @@ final class ClaimChecks implements AutoCloseable {
         });
     }
 
-    /** The row as it was captured. A recreated topic has another record at the offset. */
+    /** Reads the captured record and verifies its identity, because a recreated topic has another record at that offset. */
     private Optional<StoredEvent> inRawTopic(DeadLetter letter) {
         Headers headers = letter.headers();
         OptionalLong partition = headers.number(HeaderName.ORIGIN_PARTITION);
@@ -201,10 +211,10 @@ final class ClaimChecks implements AutoCloseable {
     private Optional<String> whyTheRowCannotGiveIt(DeadLetter letter) {
         if (!sources.containsKey(letter.source())) {
             return Optional.of(
-                    "its row is in %s, which is not one of the configuration's sources".formatted(letter.source()));
+                    "the row belongs to source %s, which is not configured".formatted(letter.source()));
         }
         if (letter.isBare()) {
-            return Optional.of("even its name and headers did not fit and are cut short: insert a corrected row");
+            return Optional.of("the name and headers were too large and were truncated: insert a corrected row");
         }
         String trouble = troubles.get(letter.source());
         if (trouble != null) {
@@ -213,12 +223,12 @@ final class ClaimChecks implements AutoCloseable {
         return switch (found(letter).rows()) {
             case 0 ->
                 Optional.of(
-                        "it has no row in the outbox with its id, name, key and tenant (cleaned up, or emitted as a message), and %s has it no more: insert it again"
+                        ("no outbox row matches the id, name, key and tenant (purged, or emitted as a WAL message), and %s no " + "longer has the event: insert it again")
                                 .formatted(config.topicNames().rawEvents()));
             case 1 -> Optional.empty();
             default ->
                 Optional.of(
-                        "%d rows of the outbox have this id: insert the one that was meant again, under an id of its own"
+                        "%d rows of the outbox have this id: insert the intended event again with a unique id"
                                 .formatted(found(letter).rows()));
         };
     }
@@ -229,13 +239,16 @@ final class ClaimChecks implements AutoCloseable {
         int most = config.topics().maxMessageBytes();
         if (bytes > most) {
             return Optional.of(
-                    "it takes %d bytes, topics.max-message-bytes is %d: raise that, and the topics as each part names them when it starts anew"
+                    ("the record has %d bytes, topics.max-message-bytes is %d: raise that setting, restart the parts, and " + "alter the topics that they report")
                             .formatted(bytes, most));
         }
         return tooSmall.isEmpty() ? Optional.empty() : Optional.of(tooSmall);
     }
 
-    /** What takes the replay, and takes it back if it fails, must be as large as the configuration says. */
+    /**
+     * Checks that the retry and dead letter topics accept the configured record size. Returns the error message, or an
+     * empty string.
+     */
     private String topicsThatAreTooSmall(String x) {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
         try (Admin admin = Clients.admin(config.kafka())) {

@@ -26,12 +26,13 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * The way back of dead letters whose row is a command: the row decides, whatever the letter says. A dry run and a replay look at the rows
- * in the same way; a replay then lets {@code requeue_command} decide, which takes the row.
+ * Replays, skips and discards the dead letters of commands in one source. The command's row determines the outcome, not
+ * the dead letter. A dry run only reads the rows; a replay then calls {@code requeue_command}, which locks the row and
+ * checks it again.
  *
- * <p>Of a row that is gone, completed or cancelled nothing can run any more, and so nobody would ever write the tombstone of its letter: it
- * is written here, by the producer that replays of events use. Never that of a pending row: it may die again, and the tombstone would take
- * the new letter away.
+ * <p>A deleted, completed or cancelled row never runs again, so the router would never remove its dead letter. This
+ * class writes that tombstone. It never does so for a pending row: the row may fail again, and the tombstone would
+ * remove the new dead letter.
  */
 final class CommandLetters {
 
@@ -42,7 +43,7 @@ final class CommandLetters {
     private final ReplayRecords records;
     private final Function<Selection, List<DeadLetter>> live;
 
-    /** @param config with one source */
+    /** @param config restricted to one source */
     CommandLetters(TailraceConfig config, Order order, Function<Selection, List<DeadLetter>> live) {
         this.rows = new CommandRows(config.source());
         this.commands = new Commands(config.source());
@@ -52,7 +53,10 @@ final class CommandLetters {
         this.live = live;
     }
 
-    /** Works on the letters of one source after the other, until one fails or another operator takes over. */
+    /**
+     * Applies an action to the dead letters of each source in turn. Stops at a failure, or when fenced by another
+     * operator.
+     */
     static Report bySource(
             TailraceConfig config,
             Order order,
@@ -94,7 +98,7 @@ final class CommandLetters {
             for (int from = 0; from < letters.size(); from += LetterTransactions.BATCH_ROWS) {
                 int to = Math.min(letters.size(), from + LetterTransactions.BATCH_ROWS);
                 List<Row> judged = counted(judged(letters.subList(from, to)));
-                // The note comes first: a requeue without a note is worse than a note without a requeue.
+                // Write the audit records first, so that a crash cannot leave an unaudited requeue.
                 notes.write(toRequeue(judged).map(records::requeue).toList());
                 judged.forEach(row -> outcomes.put(row.letter().letterId(), requeued(row)));
             }
@@ -105,7 +109,7 @@ final class CommandLetters {
         }
     }
 
-    /** What nothing is left to run of is cleared. */
+    /** Removes the dead letters whose rows can no longer run. */
     private Report cleared(Map<String, Row> outcomes) {
         List<DeadLetter> toClear = outcomes.values().stream()
                 .filter(row -> row.outcome() == Outcome.WOULD_CLEAR)
@@ -117,7 +121,7 @@ final class CommandLetters {
         Report cleared = change(toClear, this::step);
         cleared.rows().forEach(row -> outcomes.put(row.letter().letterId(), row));
         if (cleared.ending() == Ending.COMPLETE) {
-            // Another operator took the rest away before it was read again.
+            // Another operator removed the remaining dead letters before they were read again.
             outcomes.replaceAll((id, row) -> row.outcome() == Outcome.WOULD_CLEAR ? row.as(Outcome.CLEARED) : row);
         }
         List<Row> done = settled(outcomes);
@@ -131,9 +135,9 @@ final class CommandLetters {
     }
 
     /**
-     * Cancels dead rows and removes their letters.
+     * Cancels dead rows and removes their dead letters.
      *
-     * @param releasesKeys otherwise a row that stops its key stays, with its letter
+     * @param releasesKeys if false, a row that stops its key is kept, with its dead letter
      */
     Report discard(List<DeadLetter> letters, boolean releasesKeys) {
         if (order.dryRun()) {
@@ -168,7 +172,10 @@ final class CommandLetters {
         return !judged.letter().isOrder() && (mayBeRequeued(judged) || judged.outcome() == Outcome.MALFORMED);
     }
 
-    /** The row first: a letter of a cancelled row is cleared by whoever comes next, a dead row without a letter by nobody. */
+    /**
+     * Cancels the row before its dead letter is removed. After a crash in between, the next run removes the dead
+     * letter. The reverse order would leave a dead row that no listing of dead letters shows.
+     */
     private Row givenUp(Row judged, boolean releasesKey) {
         if (!isDead(judged)) {
             return toGiveUp(judged);
@@ -176,17 +183,17 @@ final class CommandLetters {
         return switch (commands.giveUp(judged.letter().uuid().orElseThrow(), releasesKey)) {
             case OK -> clearable(judged.letter(), "row dead, cancelled");
             case RUNNING -> new Row(judged.letter(), Outcome.RUNNING);
-            // Somebody else was here since the look.
+            // The row has changed since it was read.
             default -> judged(List.of(judged.letter())).get(0);
         };
     }
 
-    /** Their table lets the keys go on, and tells the router. */
+    /** Calls {@code skip_command}, which unblocks the key and notifies the router. */
     Report skip(List<DeadLetter> letters) {
         List<Row> done = new ArrayList<>();
         try (Sender notes = new Sender(config)) {
 
-            // Before it is done, as with a requeue.
+            // Write the audit records first, as for a requeue.
             notes.write(letters.stream().map(records::skipNote).toList());
             letters.forEach(letter -> done.add(skipped(letter)));
             return new Report(order, done, 0, Ending.COMPLETE);
@@ -201,12 +208,12 @@ final class CommandLetters {
             case RUNNING -> new Row(letter, Outcome.RUNNING);
             case NOT_FOUND -> new Row(letter, Outcome.NOT_FOUND);
             case NOT_DEAD, NOT_PENDING, DUPLICATE -> new Row(letter, Outcome.NOT_DEAD);
-            case NOT_HALTED -> new Row(letter, Outcome.NOT_HALTED, "its row has no key");
-            case NOT_HEAD -> new Row(letter, Outcome.NOT_HALTED, "another row of its key stands before it");
+            case NOT_HALTED -> new Row(letter, Outcome.NOT_HALTED, "the row has no ordering key");
+            case NOT_HEAD -> new Row(letter, Outcome.NOT_HALTED, "the key has an earlier row");
         };
     }
 
-    /** With how many newer rows of its key were done meanwhile; a strict replay leaves a row alone that would come too late. */
+    /** Adds the number of newer completed rows of each key. A strict replay refuses rows that would run out of order. */
     private List<Row> counted(List<Row> judged) {
         Map<UUID, Newer> newer = rows.newer(toRequeue(judged));
         return judged.stream()
@@ -240,7 +247,7 @@ final class CommandLetters {
         };
     }
 
-    /** What was judged to be requeued after the time for that has passed: the next run does it. */
+    /** Reports a row as changed if it became replayable after the requeue step. The next replay picks it up. */
     private static Row settled(Row judged) {
         return mayBeRequeued(judged) ? new Row(judged.letter(), Outcome.NOT_DEAD) : judged;
     }
@@ -263,7 +270,7 @@ final class CommandLetters {
             return Row.malformed(letter);
         }
         return switch (standing) {
-            // That a row is not here says nothing when it was never here.
+            // A missing row proves nothing if the dead letter comes from another database.
             case GONE ->
                 letter.source().equals(config.ceSource())
                         ? clearable(letter, "row gone")

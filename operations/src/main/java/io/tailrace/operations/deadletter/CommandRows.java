@@ -13,10 +13,13 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Looks at the rows of dead letters: plain reads, no lock. */
+/** Reads the state of the command rows that belong to dead letters. Takes no locks. */
 final class CommandRows {
 
-    /** A row's xmax is the transaction that has locked or changed it; one that still runs holds a lock on its own id. */
+    /**
+     * Detects a locked row without locking it: xmax is the locking transaction, which holds a lock on its own id while
+     * it runs.
+     */
     private static final String STANDINGS = """
             SELECT c.id, CASE
                 WHEN c.status <> 'DEAD' THEN c.status
@@ -29,8 +32,8 @@ final class CommandRows {
             FROM %1$s c WHERE c.id = ANY (?)""";
 
     /**
-     * A row that ran well at once has no place; what was done after this one had failed stood behind it, for what stood before it had to
-     * be done first. Reads the whole table: rows that are done are in no index.
+     * A row that succeeded on its first run has no place. It counts as newer if it completed after the dead row failed,
+     * because older rows had to finish first. Scans the table, because an index for this would slow every insert.
      */
     private static final String NEWER = """
             SELECT d.id, count(n.id) FROM %1$s d
@@ -38,7 +41,7 @@ final class CommandRows {
                 AND (n.place > d.place OR n.place IS NULL AND n.completed_at > d.failed_at)
             WHERE d.id = ANY (?) AND d.ordering_key IS NOT NULL GROUP BY d.id""";
 
-    /** Nobody waits longer for a number, and nobody's table is read for longer because of it. */
+    /** Bounds the table scan. After a timeout the count is reported as incomplete. */
     private static final String IN_TIME = "SET LOCAL statement_timeout = '10s'";
 
     private static final String CANCELLED = "57014";
@@ -54,20 +57,20 @@ final class CommandRows {
         this.newer = NEWER.formatted(table);
     }
 
-    /** Omits rows that are gone. */
+    /** Returns the status by row id. Deleted rows are omitted. */
     Map<UUID, Standing> standings(List<DeadLetter> letters) {
         Object[] ids =
                 letters.stream().flatMap(letter -> letter.uuid().stream()).toArray();
         if (ids.length == 0) {
             return Map.of();
         }
-        return database.read("looking at commands", connection -> {
+        return database.read("reading commands", connection -> {
             Array wanted = connection.createArrayOf("uuid", ids);
             return Sql.map(connection, standings, UUID.class, row -> Standing.valueOf(row.getString(2)), wanted);
         });
     }
 
-    /** By row id: newer rows of its key that were completed. What is not in it has no order to keep. */
+    /** Counts the newer completed rows of each row's key, by row id. Rows without a key are omitted. */
     Map<UUID, Newer> newer(Stream<DeadLetter> letters) {
         Set<UUID> ids = letters.filter(letter -> letter.orderingKey().isPresent())
                 .flatMap(letter -> letter.uuid().stream())

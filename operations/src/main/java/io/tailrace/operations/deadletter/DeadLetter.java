@@ -15,16 +15,17 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A row that was parked, as its dead letter tells it.
+ * A record of a dead letter topic: an event or command that was given up, with the reason.
  *
- * @param x {@code events}, {@code commands} or a subscription
- * @param rowId the id of the row, as text; several rows may share it
- * @param headers all of them, business and delivery
- * @param value the payload, or nothing when {@link #payload()} says so
- * @param partition of the dead letter topic
+ * @param x {@code events}, {@code commands} or a subscription name
+ * @param rowId several rows may share this id
+ * @param headers both application and delivery headers
+ * @param value the payload if {@link #payload()} is INLINE, otherwise empty
+ * @param partition in the dead letter topic
  * @param offset in that partition
- * @param writtenAtMs when the dead letter was written, milliseconds since 1970
- * @param key of its tombstone: the row id, or the {@link #letterId()} once a later record has used the row id. Unique within one listing
+ * @param writtenAtMs the record timestamp, in epoch milliseconds
+ * @param key the key for the tombstone: the row id, or the {@link #letterId()} once a later record has used the row id.
+ *     Unique within one listing
  * @param payloadBytes the size of the value in the topic, also in a listing without payloads
  */
 public record DeadLetter(
@@ -38,22 +39,25 @@ public record DeadLetter(
         String key,
         int payloadBytes) {
 
-    /** What the value is to the payload of the row. */
+    /** Whether the record value contains the row's payload. */
     public enum Payload {
         INLINE,
-        /** The row has none. */
+        /** The row has no payload. */
         NULL,
-        /** It did not fit, or the row has secrets: it is in the table, and for a while in the raw topic. */
+        /** The payload is too large or has secrets. It remains in the table, and for a while in the raw topic. */
         OMITTED
     }
 
-    /** Rows of a key in the order in which they were committed (commands: became due); the rest in the order they died. */
+    /** Orders the rows of a key by commit (commands: by due time), and other rows by when their dead letter was written. */
     static final Comparator<DeadLetter> IN_ORDER = Comparator.comparing(DeadLetter::source)
             .thenComparing(DeadLetter::placeOrFirst)
             .thenComparing(DeadLetter::writtenAtMs)
             .thenComparing(DeadLetter::key);
 
-    /** Names this letter alone, even if several rows share its row id. It never changes, and is accepted wherever a row id is. */
+    /**
+     * Returns a stable id that is unique even if several rows share a row id. It consists of the row id and a digest
+     * (see {@link LetterIds}), and is accepted wherever a row id is.
+     */
     public String letterId() {
         return LetterIds.of(x, rowId, headers);
     }
@@ -62,7 +66,7 @@ public record DeadLetter(
         return new DeadLetter(x, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
     }
 
-    /** What selects and judges a letter, without the payload and the stack, which take most of its memory. */
+    /** Returns a copy without the payload and stack trace, to save memory. */
     DeadLetter withoutPayload() {
         return with(headers.without(HeaderName.ERROR_STACK), Bytes.of(new byte[0]));
     }
@@ -71,7 +75,7 @@ public record DeadLetter(
         return new DeadLetter(x, rowId, otherHeaders, otherValue, partition, offset, writtenAtMs, key, payloadBytes);
     }
 
-    /** Empty if the row id is no UUID, so that no table has the row. */
+    /** Returns empty if the row id is not a UUID, in which case no table has the row. */
     Optional<UUID> uuid() {
         return Database.uuid(rowId);
     }
@@ -90,12 +94,12 @@ public record DeadLetter(
                 live.value().length());
     }
 
-    /** Event or command name; empty when the row has none that could be read. */
+    /** Returns the event or command name, or an empty string if it was unreadable. */
     public String name() {
         return text(HeaderName.CE_TYPE);
     }
 
-    /** The database the row came from, {@code <ns>/<database>}. */
+    /** Returns the source database as {@code <namespace>/<database>}. */
     public String source() {
         return text(HeaderName.CE_SOURCE);
     }
@@ -104,12 +108,14 @@ public record DeadLetter(
         return headers.text(HeaderName.CE_PARTITIONKEY);
     }
 
-    /** One of the words of {@link io.tailrace.contract.record.Reason}, or what a newer version wrote. */
+    /**
+     * Returns the text of a {@link io.tailrace.contract.record.Reason}. A newer release may have written an unknown
+     * one.
+     */
     public String reason() {
         return text(HeaderName.REASON);
     }
 
-    /** Attempts that were used. */
     public int attempts() {
         return headers.smallNumber(HeaderName.ATTEMPT).orElse(0);
     }
@@ -122,7 +128,7 @@ public record DeadLetter(
         return text(HeaderName.ERROR_MESSAGE);
     }
 
-    /** When its last attempt failed. */
+    /** Returns the time of the last failed attempt. */
     public Optional<Instant> failedAt() {
         return instant(HeaderName.FAILED_AT);
     }
@@ -131,14 +137,16 @@ public record DeadLetter(
         return instant(HeaderName.FIRST_FAILED_AT);
     }
 
-    /** When it was last heard of: its failure or, if that is not known or earlier, its writing; milliseconds since 1970. */
+    /**
+     * Returns the later of the failure time and the record timestamp, in epoch milliseconds. Retention counts from
+     * here, because the row may have waited for weeks before it failed.
+     */
     long lastMomentMs() {
         return Math.max(
                 writtenAtMs,
                 failedAt().or(this::firstFailedAt).map(Instant::toEpochMilli).orElse(writtenAtMs));
     }
 
-    /** How often it was replayed before. */
     public int replayCount() {
         return headers.smallNumber(HeaderName.REPLAY_COUNT).orElse(0);
     }
@@ -151,42 +159,41 @@ public record DeadLetter(
         };
     }
 
-    /** The engine could not read the row: the headers are only those that it could. */
+    /** Whether the original could not be parsed, so that the headers may be incomplete. */
     boolean isMalformedRow() {
         return Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
-                        // An executor that buries the row writes its own stage.
+                        // For a command, the executor that rejects the row overwrites the stage.
                         && (x.equals(Topics.COMMANDS) || text(HeaderName.STAGE).equals("capture"))
                 || isOrder();
     }
 
-    /** It is no row at all, but word about one, an order or an answer, which the router did not understand. */
+    /** Whether this is an action or reply that the router could not parse, rather than a row. */
     boolean isOrder() {
         return text(HeaderName.STAGE).equals("control");
     }
 
-    /** Of the row it has no more than what names it: not even the headers fitted. */
+    /** Whether even the headers were too large, so that only the identifying ones were kept. */
     boolean isBare() {
-        // Whatever has a payload has a type of content.
+        // A row with a payload always has a content type.
         return payload() == Payload.OMITTED
                 && headers.text(HeaderName.CONTENT_TYPE).isEmpty();
     }
 
-    /** It has not all of its row: the payload is only there, or the values of headers that are secret. */
+    /** Whether the payload or the value of a secret header was omitted. */
     boolean refersToItsRow() {
         return payload() == Payload.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
     }
 
-    /** It is one of a subscription: its event is at its destination long since. */
     boolean isOfSubscription() {
         return !x.equals(Topics.EVENTS) && !x.equals(Topics.COMMANDS);
     }
 
-    /** Only its row has all of it. An executor of a subscription reads what is missing from the raw topic itself. */
+    /** Whether a replay must restore omitted data. A subscription's executor reads it from the raw topic itself. */
     boolean needsItsRow() {
         return refersToItsRow() && !isOfSubscription();
     }
 
-    /** Where it stands among the rows of its key: for events and their subscriptions the seq, for commands the place. */
+    /** Returns the row's sequence number within its key. Events without a place header use the seq header. */
     public Optional<Place> place() {
         Optional<Place> place = headers.place(HeaderName.PLACE);
         return x.equals(Topics.COMMANDS) || place.isPresent() ? place : headers.place(HeaderName.SEQ);
@@ -204,7 +211,7 @@ public record DeadLetter(
         return headers.number(name).stream().mapToObj(Instant::ofEpochMilli).findFirst();
     }
 
-    /** Never the payload. */
+    /** Omits the payload, which must not be logged. */
     @Override
     public String toString() {
         return "DeadLetter[" + x + " " + rowId + " " + name() + " " + reason() + "]";

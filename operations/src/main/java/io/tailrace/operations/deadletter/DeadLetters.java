@@ -14,9 +14,10 @@ import java.util.Set;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * The dead letters of a namespace: what is parked, why, and the way back.
+ * Lists, replays, skips, discards and expires the dead letters of a namespace. A channel is {@code events}, {@code
+ * commands} or a subscription name.
  *
- * <p>Opens a client for each call. Thread-safe.
+ * <p>Opens its clients for each call. Thread-safe.
  */
 public final class DeadLetters {
 
@@ -27,36 +28,37 @@ public final class DeadLetters {
     }
 
     /**
-     * The dead letters of {@code x} that are selected: rows of a key in order.
+     * Returns the selected dead letters, with the rows of each key in order.
      *
-     * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException when {@code x} has no dead letter topic
+     * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException if the channel has no dead letter topic
      */
     public List<DeadLetter> list(String x, Selection selection) {
         return new LetterTopic(config, x).list(selection);
     }
 
-    /** The ids of all rows that have a dead letter. */
+    /** Returns the ids of all rows that have a dead letter. */
     public Set<String> rowIds(String x) {
         return new LetterTopic(config, x).rowIds();
     }
 
     /**
-     * A page of letters without payloads.
+     * A page of dead letters without payloads.
      *
-     * @param next where the next one begins; empty when this is the last
+     * @param next the cursor of the next page; empty on the last page
      */
     public record Page(List<DeadLetter> letters, Optional<String> next) {}
 
     /**
-     * Some of the dead letters that are selected, in order and without payloads.
+     * Returns one page of the selected dead letters, in order and without payloads.
      *
-     * @param after {@link Page#next} of the page before, also when the letter at its end has gone since; empty for the first
-     * @param size at most so many, 1 or more
-     * @throws IllegalArgumentException when {@code after} is of no page
+     * @param after {@link Page#next} of the previous page, or empty for the first page; stays valid when dead letters
+     *     are removed
+     * @param size the maximum page size, at least 1
+     * @throws IllegalArgumentException if {@code after} is not a valid cursor
      */
     public Page page(String x, Selection selection, Optional<String> after, int size) {
         if (size < 1) {
-            throw new IllegalArgumentException("a page has 1 letter or more, not " + size);
+            throw new IllegalArgumentException("page size must be at least 1, but is " + size);
         }
         Optional<PageMark> mark = after.map(PageMark::parse);
         List<DeadLetter> rest = new ArrayList<>(new LetterTopic(config, x).withoutPayloads(selection));
@@ -69,28 +71,27 @@ public final class DeadLetters {
     }
 
     /**
-     * Takes letters away whose time is over, each as {@link #discard} would: a command that is dead is cancelled first, a delivery after
-     * that. A letter at which a key stops, or may stop as far as can be seen, stays, and so does one whose row is pending, or in none of these
-     * databases.
+     * Removes old dead letters and cancels their rows, as {@link #discard} does. Keeps a dead letter if it stops or may
+     * stop its key, if its command is pending, or if its row is in no configured database.
      *
-     * @param before failed last, and written, before that
-     * @throws KafkaException when Kafka cannot be reached or refuses; batches committed before it are done
-     * @throws OperationFailed when the database of the commands cannot be reached
+     * @param before both the last failure and the record timestamp must be earlier
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
      */
     public Report expire(String x, Selection selection, Instant before, Order order) {
         return new LetterActions(config, x, order).expire(selection, before);
     }
 
-    /** One dead letter, by row id or letter id; the last one written if several share the row id. */
+    /** Finds a dead letter by row id or letter id. Returns the latest if several share the row id. */
     public Optional<DeadLetter> find(String x, String rowId) {
         return list(x, Selection.ofRows(Set.of(rowId))).stream().max(Comparator.comparing(DeadLetter::offset));
     }
 
     /**
-     * Brings the selected rows back, each with a full new budget.
+     * Delivers the selected dead letters again, with their attempts reset.
      *
-     * @throws KafkaException when Kafka cannot be reached or refuses; batches committed before it are done
-     * @throws OperationFailed when the database of the commands cannot be reached
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database of the commands is unreachable
      */
     public Report replay(String x, Selection selection, Order order) {
         return replay(x, selection, order, LetterTransactions.BATCH_ROWS);
@@ -107,49 +108,54 @@ public final class DeadLetters {
     }
 
     /**
-     * Takes letters away for good. A command that is dead is cancelled first, so that nothing can requeue it any more; one that is pending
-     * keeps its letter. A delivery that is dead is cancelled when its letter has gone. If a key stops at the row, it goes on. A letter whose row is
-     * in no database of the configuration stays: {@link Outcome#NOT_FOUND}.
+     * Deletes dead letters permanently, and unblocks the keys that they stop.
      *
-     * @param selection names rows; those that have no letter are not in the report
-     * @throws KafkaException when Kafka cannot be reached or refuses; batches committed before it are done
-     * @throws OperationFailed when the database of the rows cannot be reached
+     * <p>A dead command is cancelled first, so that it cannot be requeued; a pending command keeps its dead letter. A
+     * dead inbox row is cancelled afterwards. A dead letter whose row is in no configured database is kept, with {@link
+     * Outcome#NOT_FOUND}.
+     *
+     * @param selection must contain ids; ids without a dead letter are omitted from the report
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
      */
     public Report discard(String x, Selection selection, Order order) {
         return new LetterActions(config, x, order).discard(naming(selection, "discard"));
     }
 
-    /** The same of these rows. */
     public Report discard(String x, Set<String> rowIds, Order order) {
         return discard(x, Selection.ofRows(rowIds), order);
     }
 
     /**
-     * Lets keys go on that stop at a dead letter ({@code halt-key}). The letters stay, and can be replayed later, behind what has gone on.
-     * If a row is no more the head of its key by then, nothing happens: its table says so of a command, the router's log of any other. Nothing
-     * is written either about a row that is in no database of the configuration: {@link Outcome#NOT_FOUND}.
+     * Lets stopped keys ({@code halt-key}) continue past their dead letters. The dead letters are kept and can be
+     * replayed later, out of order.
      *
-     * @param selection names rows; those that have no letter are not in the report
-     * @throws KafkaException when Kafka cannot be reached or refuses; batches committed before it are done
-     * @throws OperationFailed when the database of the rows cannot be reached
+     * <p>A skip has no effect if the row is no longer the head of its key. The report shows this for commands, the
+     * router's log for events. A row in no configured database yields {@link Outcome#NOT_FOUND}.
+     *
+     * @param selection must contain ids; ids without a dead letter are omitted from the report
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
      */
     public Report skip(String x, Selection selection, Order order) {
         return new LetterActions(config, x, order).skip(naming(selection, "skip"));
     }
 
-    /** The same of these rows. */
     public Report skip(String x, Set<String> rowIds, Order order) {
         return skip(x, Selection.ofRows(rowIds), order);
     }
 
     private static Selection naming(Selection selection, String act) {
         if (selection.rowIds().isEmpty()) {
-            throw new IllegalArgumentException("name the rows to " + act + ": none would select all");
+            throw new IllegalArgumentException("name the rows to " + act + ": an empty selection would match all dead letters");
         }
         return selection;
     }
 
-    /** Those of these letters, all of one {@code x}, at which a key stops. While a database cannot be reached, it is not complete. */
+    /**
+     * Finds which dead letters, all of one channel, stop their key. The result is incomplete if a database is
+     * unreachable.
+     */
     public Halts halts(List<DeadLetter> letters) {
         return new HaltedKeys(config).look(letters);
     }

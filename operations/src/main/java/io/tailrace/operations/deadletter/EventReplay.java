@@ -18,15 +18,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replay of the dead letters of events or of a subscription. A transaction writes each row to the retry topic and removes its letter.
- * The letter alone says whether a row was replayed. Used by one thread.
+ * Replays dead letters of events or of a subscription. One Kafka transaction writes a row to the retry topic and
+ * removes its dead letter, so no other state records the progress. One instance per replay. Not thread-safe.
  */
 final class EventReplay implements AutoCloseable {
 
     private static final String SUPERSEDED =
-            "its row died again meanwhile, and the newer dead letter stays: replay that one";
+            "the row failed again and has a newer dead letter: replay that one";
 
-    private static final String CHANGED = "its row changed while it was looked at, or has headers that cannot be read";
+    private static final String CHANGED = "the row changed during the replay, or has unreadable headers";
 
     private final TailraceConfig config;
     private final String x;
@@ -65,7 +65,7 @@ final class EventReplay implements AutoCloseable {
 
     private Row judged(DeadLetter letter) {
         Row row = letter.isMalformedRow() ? Row.malformed(letter) : checks.judged(letter);
-        // What a subscription has handled since is in its inbox, which is not read.
+        // The count is unknown for a subscription, because its inbox is not read.
         boolean isUnknown = letter.isOfSubscription() && letter.orderingKey().isPresent();
         return row.judgedBy(isUnknown ? new Newer(0, false) : newer.getOrDefault(letter.key(), Newer.NONE), order);
     }

@@ -1,9 +1,9 @@
 package io.tailrace.operations.deadletter;
 
 /**
- * A key that stops at the row of a dead letter, until that is replayed, skipped or discarded.
+ * An ordering key that is stopped until its dead letter is replayed, skipped or discarded.
  *
- * @param waiting newer rows of the key that wait behind it
- * @param isHead whether no other row of the key stands before it: only then it can be skipped
+ * @param waiting the number of newer rows blocked behind the dead row
+ * @param isHead whether the dead row is the first of its key; only then can it be skipped
  */
 public record Halt(long waiting, boolean isHead) {}

@@ -21,9 +21,12 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Which keys stop at a dead letter ({@code halt-key}). Of events the changelog of the rows that wait tells: the router keeps such a row on the
- * lane of its key although its letter is written. Only partitions in which a letter of a key lies are read, and none if there is none. Of
- * commands and of a subscription the row tells, whatever the lanes know; they tell better how much waits behind it.
+ * Finds the ordering keys that are stopped at a dead letter ({@code halt-key}). The dead letter itself cannot record
+ * this, because a skip leaves it unchanged.
+ *
+ * <p>The router keeps a stopping row in its lane, so this class reads the relevant partitions of the router's
+ * changelog. For commands and subscriptions, the row's {@code halts} column also marks a key as stopped. If both do,
+ * the lane's count of blocked rows is used.
  */
 public final class HaltedKeys {
 
@@ -37,7 +40,7 @@ public final class HaltedKeys {
         this.changelog = config.namespace().routerApplicationId() + "-parked-changelog";
     }
 
-    /** Of letters of one {@code x}, within a patience. While a database cannot be reached, not all is seen. */
+    /** Checks dead letters of one channel. The result is incomplete after a timeout, or if a database is unreachable. */
     public Halts look(List<DeadLetter> letters) {
         Halts lanes = ofLanes(letters);
         try {
@@ -48,9 +51,9 @@ public final class HaltedKeys {
     }
 
     /**
-     * The same for who acts on it.
+     * Like {@link #look}, for callers that act on the result.
      *
-     * @throws OperationFailed when a database cannot be reached
+     * @throws OperationFailed if a database is unreachable
      */
     Seen judge(List<DeadLetter> letters) {
         return withRows(ofLanes(letters), letters);
@@ -67,7 +70,7 @@ public final class HaltedKeys {
         return new Seen(new Halts(halts, rows.halts().isComplete() || lanes.isComplete()), rows.foreign());
     }
 
-    /** As far as the router has heard. */
+    /** Reads only the router's changelog, not the database. */
     public Halts ofLanes(List<DeadLetter> letters) {
         List<DeadLetter> keyed = letters.stream()
                 .filter(letter ->
@@ -79,7 +82,7 @@ public final class HaltedKeys {
 
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(ClientSettings.consumer(config.kafka()))) {
             if (consumer.partitionsFor(changelog).isEmpty()) {
-                // Deleted, or of another cluster: nothing is known, and a key may stop all the same.
+                // The changelog was deleted or is in another cluster. Keys may still be stopped.
                 return new Halts(Map.of(), false);
             }
             int partitions = KeyPartitions.original(

@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Keys that stop at some dead letters.
+ * The result of checking which dead letters stop their ordering key.
  *
- * @param byRow by {@link DeadLetter#key()}, which is the row id unless rows share it; a letter that is not in it stops no key
- * @param isComplete whether all was read; otherwise a letter that is not in it may stop its key all the same
+ * @param byRow by {@link DeadLetter#key()}, which is the row id unless rows share it
+ * @param isComplete if false, a dead letter that is absent from the map may still stop its key
  */
 public record Halts(Map<String, Halt> byRow, boolean isComplete) {
 
@@ -17,7 +17,6 @@ public record Halts(Map<String, Halt> byRow, boolean isComplete) {
         byRow = Map.copyOf(byRow);
     }
 
-    /** That of one letter. */
     public Optional<Halt> at(DeadLetter letter) {
         return Optional.ofNullable(byRow.get(letter.key()));
     }

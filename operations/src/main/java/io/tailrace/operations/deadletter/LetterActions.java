@@ -23,12 +23,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * Skips, discards or expires the dead letters of one topic. Skipping and discarding let a stopped key go on; expiry never does. Without
- * anything to change no transaction is begun, since that would end a running replay.
+ * Skips, discards or expires the dead letters of one channel. Skipping and discarding unblock a stopped key; expiry
+ * never does. No transaction starts if there is nothing to change, because it would fence a running replay.
  */
 final class LetterActions {
 
-    private static final String NOT_HEAD = "another row of its key stands before it";
+    private static final String NOT_HEAD = "the key has an earlier row";
 
     private final TailraceConfig config;
     private final String x;
@@ -66,15 +66,15 @@ final class LetterActions {
         Halt halt = halts.at(letter).orElse(null);
         if (halt == null) {
             String why =
-                    halts.isComplete() ? "its key does not stop here" : "whether its key stops here could not be seen";
+                    halts.isComplete() ? "this row does not stop its key" : "cannot determine whether this row stops its key";
             return new Row(letter, Outcome.NOT_HALTED, why);
         }
         return halt.isHead()
-                ? new Row(letter, Outcome.WOULD_SKIP, "%d newer rows go on".formatted(halt.waiting()))
+                ? new Row(letter, Outcome.WOULD_SKIP, "unblocks %d newer rows".formatted(halt.waiting()))
                 : new Row(letter, Outcome.NOT_HALTED, NOT_HEAD);
     }
 
-    /** The table checks each command again, and tells the router. */
+    /** {@code skip_command} checks each command again and notifies the router. */
     private Report skipCommands(List<Row> judged) {
         Report done = CommandLetters.bySource(config, order, accepted(judged), CommandLetters::skip);
         Map<String, Row> skipped = new HashMap<>();
@@ -127,7 +127,7 @@ final class LetterActions {
                 batch -> steps(toClear(batch, "expired"), Outcome.CLEARED, this::expiry));
     }
 
-    /** Old letters of configured sources that are known to stop no key. */
+    /** Returns the old dead letters of configured sources that are known not to stop a key. */
     private List<DeadLetter> expired(Selection selection, Instant before) {
         List<DeadLetter> old = topic.olderThan(before, selection);
         LetterRows.Seen seen = new HaltedKeys(config).judge(old);
@@ -138,7 +138,7 @@ final class LetterActions {
                 .toList();
     }
 
-    /** The router keeps state for the replay of an event, which a discard deletes. */
+    /** Events expire as a discard, which also deletes the state that the router keeps for a replay. */
     private List<ProducerRecord<byte[], byte[]>> expiry(DeadLetter letter) {
         return x.equals(Topics.EVENTS) ? records.discard(letter, "expired") : records.clear(letter, "expired");
     }
@@ -169,14 +169,17 @@ final class LetterActions {
             rows.giveUp(removed);
             return report;
         } catch (KafkaException | OperationFailed failed) {
-            String why = "the letters are gone, their rows stay DEAD: " + failed.getMessage();
+            String why = "the dead letters were deleted, but their inbox rows remain DEAD: " + failed.getMessage();
             return new Report(order, report.rows(), report.remaining(), Ending.FAILED, why);
         }
     }
 
     /**
-     * Inbox rows commit before the batch does. If another operator fences the batch, their keys go on all the same, and that operator's
-     * replay may come after a newer row. Waiting rows go on when either operator tells the router, or when a later row of the key fails.
+     * Unblocks the keys in the inbox and returns the steps of the batch.
+     *
+     * <p>The inbox update commits before the Kafka transaction. If another operator fences the batch, the keys stay
+     * unblocked, and that operator's replay may run after a newer row. Rows waiting in the router continue when either
+     * operator notifies it, or when a later row of the key fails.
      */
     private List<Step> steps(
             List<Row> judged, Outcome outcome, Function<DeadLetter, List<ProducerRecord<byte[], byte[]>>> written) {

@@ -25,7 +25,7 @@ final class LetterRows {
 
     private static final int STEP = 1_000;
 
-    /** Index: that of the id, and for a row at which its key stops that of the order guard, which is nearly empty. */
+    /** Uses the id index and, for rows that stop their key, the small partial index of waiting rows. */
     private static final String LOOK = """
             SELECT h.%2$s, h.status = 'DEAD' AND h.halts, others.waiting, others.before FROM %1$s h
             CROSS JOIN LATERAL (
@@ -48,16 +48,16 @@ final class LetterRows {
     private final TailraceConfig config;
     private final String x;
 
-    /** @param x commands or a subscription; nothing is done for events, whose rows have no state */
+    /** @param x for {@code events} all methods do nothing, because outbox rows have no state */
     LetterRows(TailraceConfig config, String x) {
         this.config = config;
         this.x = x;
     }
 
     /**
-     * What is known of the keys of some letters.
+     * The stopped keys and unknown sources found for a list of dead letters.
      *
-     * @param foreign keys of letters that name an unknown source, and whose rows are in no configured database
+     * @param foreign keys of dead letters that name an unknown source and whose rows are in no configured database
      */
     record Seen(Halts halts, Set<String> foreign) {
 
@@ -77,7 +77,7 @@ final class LetterRows {
                 .collect(Collectors.toCollection(HashSet::new));
         inSteps(letters, (source, some) -> {
             Map<UUID, Optional<Halt>> rows = new Database(source)
-                    .read("looking at which rows keys stop", connection -> look(connection, source.tables(), some));
+                    .read("reading stopped keys", connection -> look(connection, source.tables(), some));
             for (DeadLetter letter : some) {
                 letter.uuid().map(rows::get).ifPresent(row -> {
                     foreign.remove(letter.key());
@@ -101,11 +101,12 @@ final class LetterRows {
     }
 
     /**
-     * Lets the keys of inbox rows go on. Call it before the letters are removed, since no operator can name the rows afterwards, and
-     * before the router is told, whose rows would otherwise come back. After a crash in between, a repeat tells the router.
+     * Unblocks the keys of inbox rows. Call this before removing the dead letters, because operators cannot select the
+     * rows afterwards. Call it before notifying the router too, or executors would send the dispatched rows back. After
+     * a crash in between, repeating the action notifies the router.
      */
     void goOn(List<DeadLetter> letters) {
-        change("letting keys go on", GO_ON, letters);
+        change("unblocking keys", GO_ON, letters);
     }
 
     /**
@@ -113,10 +114,10 @@ final class LetterRows {
      * dead row without a letter does no harm.
      */
     void giveUp(List<DeadLetter> letters) {
-        change("giving up deliveries", GIVE_UP, letters);
+        change("cancelling dead inbox rows", GIVE_UP, letters);
     }
 
-    /** Index: primary key. Lock: the rows. */
+    /** Uses the primary key and locks the rows. */
     private void change(String what, String template, List<DeadLetter> letters) {
         inSteps(letters, (source, some) -> {
             String sql = template.formatted(source.tables().qualified(TableNames.DELIVERY));
@@ -124,7 +125,10 @@ final class LetterRows {
         });
     }
 
-    /** A single source takes every letter, because its database may have been renamed. A letter without a source may be of any. */
+    /**
+     * Processes the dead letters in batches per source. A single source gets all of them, because its database may have
+     * been renamed. A dead letter without a source is tried in every source.
+     */
     private void inSteps(List<DeadLetter> letters, BiConsumer<SourceConfig, List<DeadLetter>> work) {
         for (TailraceConfig one : config.eachSource()) {
             List<DeadLetter> own = withRows(letters)

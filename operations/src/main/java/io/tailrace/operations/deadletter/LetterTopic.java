@@ -13,13 +13,16 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Reads the live dead letters of one topic. Letters of a key are returned in order. Each call reads the whole topic. */
+/**
+ * Reads the current dead letters of one channel from its Kafka topic. The rows of a key are returned in order. Each
+ * call reads the whole topic.
+ */
 public record LetterTopic(CompactedTopic topic, String x, Duration patience) {
 
     /** Longer than a writer's transaction may stay open. */
     private static final Duration PATIENCE = Duration.ofSeconds(75);
 
-    /** Of one pass over a topic; the next pass takes the rest. */
+    /** The limit for one retention pass. The next pass expires the rest. */
     private static final int MOST_EXPIRED = 50_000;
 
     public LetterTopic(TailraceConfig config, String x) {
@@ -31,12 +34,12 @@ public record LetterTopic(CompactedTopic topic, String x, Duration patience) {
                 read(letter -> Optional.of(letter).filter(selection::takes)).live(DeadLetter::withKey), selection);
     }
 
-    /** As {@link #list}, but payloads and stack traces take no memory. */
+    /** Like {@link #list}, but drops payloads and stack traces to save memory. */
     public List<DeadLetter> withoutPayloads(Selection selection) {
         return sorted(read(letter -> head(letter, selection)).live(DeadLetter::withKey), selection);
     }
 
-    /** The selected letters without payloads, and the letter ids of all. */
+    /** The selected dead letters without payloads, and the letter ids of the whole topic. */
     record Snapshot(List<DeadLetter> selected, Set<String> letterIds) {}
 
     Snapshot snapshot(Selection selection) {
@@ -52,7 +55,7 @@ public record LetterTopic(CompactedTopic topic, String x, Duration patience) {
         return Set.copyOf(read(letter -> Optional.of(true)).live((any, key) -> LetterIds.rowId(key)));
     }
 
-    /** Selected letters that failed last, and were written, before an instant. */
+    /** Returns the selected dead letters whose last failure and record timestamp are both before the given time. */
     List<DeadLetter> olderThan(Instant before, Selection selection) {
         Predicate<DeadLetter> isOld =
                 letter -> selection.takes(letter) && letter.lastMomentMs() < before.toEpochMilli();

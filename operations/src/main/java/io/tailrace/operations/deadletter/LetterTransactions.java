@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
  */
 final class LetterTransactions {
 
-    /** Few enough to commit long before the transaction timeout. */
+    /** Small enough to commit well within the transaction timeout. */
     static final int BATCH_ROWS = 500;
 
-    /** A batch also ends here, so that it fits the producer's memory. */
+    /** Keeps a batch within the producer's buffer. */
     private static final long BATCH_BYTES = 8L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(LetterTransactions.class);
@@ -71,7 +71,7 @@ final class LetterTransactions {
         this.payloadBytes = payloadBytes;
     }
 
-    /** The outcome for one letter, and the records that bring it about. */
+    /** The outcome for one dead letter, and the records to write for it. */
     record Step(Row row, List<ProducerRecord<byte[], byte[]>> records) {
 
         Step(Row unchanged) {
@@ -80,10 +80,11 @@ final class LetterTransactions {
     }
 
     /**
-     * Commits the steps. If the broker aborts a healthy transaction, it starts again unless another operator has begun.
+     * Plans and commits all batches. Retries if the broker aborts a valid transaction, unless another operator has
+     * taken over.
      *
-     * @param live reads the selected letters; called when other operators are fenced
-     * @param plan gives a step for each letter of a batch
+     * @param live reads the selected dead letters; called after other operators are fenced
+     * @param plan returns a step for each dead letter of a batch
      */
     Report run(Supplier<List<DeadLetter>> live, Function<List<DeadLetter>, List<Step>> plan) {
         for (int attempt = 1; ; attempt++) {
@@ -95,7 +96,7 @@ final class LetterTransactions {
                 if (attempt == MOST_TRIES || !isTorn(failed)) {
                     return Report.failed(order, done, remaining, failed);
                 }
-                LOG.warn("A batch of {} was refused and begins anew: rows done so far={}", x, done.size(), failed);
+                LOG.warn("Kafka rejected a batch of dead letters of {}; retrying: rows done so far={}", x, done.size(), failed);
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -149,7 +150,7 @@ final class LetterTransactions {
                 || isCausedBy(failed, InvalidProducerEpochException.class);
     }
 
-    /** The broker lost count of a healthy transaction, as it does under load on partitions that are new; another one will do. */
+    /** Whether the broker rejected a valid transaction, as happens under load on new partitions. A retry can succeed. */
     private static boolean isTorn(RuntimeException failed) {
         return isCausedBy(failed, InvalidTxnStateException.class)
                 || isCausedBy(failed, OutOfOrderSequenceException.class);

@@ -29,19 +29,19 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Counts the newer rows of a key that were delivered while an event was a dead letter. What the router has passed in the raw topic, behind
- * the row's own place, was delivered, but for what is a dead letter itself and for what waits on the key's lane. So it reads one partition
- * of the raw topic, from the oldest letter to the router's committed offset, and the same partition of the waiting rows' changelog, both
- * within a patience. Reads only; one for each replay, used by one thread.
+ * Counts the newer events of a key that were delivered while an older event was a dead letter.
+ *
+ * <p>Scans the raw topic from the oldest dead letter to the router's committed offset. An event counts as delivered
+ * unless it is a dead letter or waits in the router's lane, so discarded events count too. Read-only. Not thread-safe.
  */
 final class NewerRows {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** For all partitions together: beyond that a count is what was seen so far. */
+    /** For all partitions together. After a timeout the counts are lower bounds. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** Whose order it is. */
+    /** An ordering key within its source. */
     record Key(String source, String key) {}
 
     private final TailraceConfig config;
@@ -55,10 +55,9 @@ final class NewerRows {
     }
 
     /**
-     * By {@link DeadLetter#key()}; what is not in it has no order to keep.
+     * Returns the counts by {@link DeadLetter#key()}. Rows without an ordering key are omitted.
      *
-     * @param letters the ones to look for
-     * @param dead letter ids of all letters there are, these included
+     * @param dead the letter ids of all dead letters in the topic
      */
     Map<String, Newer> look(List<DeadLetter> letters, Set<String> dead) {
         List<DeadLetter> keyed = letters.stream()
@@ -103,7 +102,7 @@ final class NewerRows {
         long begin = consumer.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
         long first =
                 letters.stream().mapToLong(letter -> offset(letter) + 1).min().orElse(0);
-        // A topic that was made anew begins at the beginning: all in it is newer.
+        // In a recreated topic every record is newer, so read from the start.
         boolean isMadeAnew = end < first;
         long start = isMadeAnew ? begin : Math.max(begin, first);
         isComplete &= scan(consumer, from, start, end, tally, deadline);
@@ -149,13 +148,12 @@ final class NewerRows {
         return passed;
     }
 
-    /** Where the rows of the key are: the partitioner of all who write such topics. */
+    /** Returns the partition of the ordering key, as all Tailrace producers compute it. */
     static int partitionOf(DeadLetter letter, int partitions) {
         byte[] key = Bytes.utf8(letter.orderingKey().orElse("")).array();
         return KeyPartitions.of(key, partitions);
     }
 
-    /** Whose lane the row of a letter is on. */
     static Key keyOf(DeadLetter letter) {
         return new Key(letter.source(), letter.orderingKey().orElse(""));
     }
@@ -164,7 +162,6 @@ final class NewerRows {
         return letter.place().map(Place::offset).orElse(0L);
     }
 
-    /** A patience that runs out. */
     static final class Deadline {
 
         private final long at;
@@ -178,10 +175,10 @@ final class NewerRows {
         }
     }
 
-    /** Counts rows of some keys by the letters that they are newer than. */
+    /** Accumulates the number of newer delivered events for each dead letter. */
     private static final class Tally {
 
-        /** By key and place of a letter: rows that are newer than this letter and not newer than the next. */
+        /** By key and place of a dead letter: the number of rows between it and the key's next dead letter. */
         private final Map<Key, NavigableMap<Place, Long>> counts = new HashMap<>();
 
         private final Set<String> dead;

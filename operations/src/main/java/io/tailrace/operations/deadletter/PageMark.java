@@ -7,7 +7,10 @@ import io.tailrace.contract.record.Place;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Where a page ended: by what letters are ordered, so that it stays true when that letter is replayed. As text it is opaque. */
+/**
+ * An opaque cursor for paging through dead letters. It holds the sort key of a page's last dead letter, so it stays
+ * valid when that one is removed.
+ */
 record PageMark(String source, String place, long writtenAtMs, String rowId) {
 
     private static final String SEPARATOR = "\n";
@@ -23,7 +26,7 @@ record PageMark(String source, String place, long writtenAtMs, String rowId) {
                     new String(Base64.getUrlDecoder().decode(text), StandardCharsets.UTF_8).split(SEPARATOR, 4);
             return new PageMark(parts[0], parts[1], Long.parseLong(parts[2]), parts[3]);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException foreign) {
-            throw new IllegalArgumentException("'" + text + "' is not where a page ended", foreign);
+            throw new IllegalArgumentException("'" + text + "' is not a valid page cursor", foreign);
         }
     }
 

@@ -5,20 +5,19 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A replay, or a discard, that is asked for, and what came of it. */
+/** The request and result types for replaying, skipping and discarding dead letters. */
 public final class Replay {
 
     private Replay() {}
 
     /**
-     * What is asked for.
+     * The options and audit details of an operator's action.
      *
-     * @param id names this replay on every record it writes, and for a command, whose row is changed instead, in the operations topic; a
-     *     new one for each run
-     * @param by who asks, in the same places; at most 64 characters are kept
-     * @param dryRun only say what would be done: nothing at all is written
-     * @param strict leave a row where it is if newer rows of its key were delivered
-     * @param why in the words of who asks, for the note that a skip or a discard leaves; at most 200 characters are kept; may be empty
+     * @param id unique for each run; written to replayed records and audit records
+     * @param by the operator's name, written to the same records; truncated to 64 characters
+     * @param dryRun whether to report the outcomes without writing anything
+     * @param strict whether to refuse a row if newer rows of its key were delivered
+     * @param why the operator's reason, for the audit record; may be empty; truncated to 200 characters
      */
     public record Order(String id, String by, boolean dryRun, boolean strict, String why) {
         private static final int MAX_BY = 64;
@@ -30,55 +29,53 @@ public final class Replay {
             why = why.length() > MAX_WHY ? why.substring(0, MAX_WHY) : why;
         }
 
-        /** One that gives no reason. */
         public Order(String id, String by, boolean dryRun, boolean strict) {
             this(id, by, dryRun, strict, "");
         }
 
-        /** The same, and why it is asked for. */
         public Order because(String reason) {
             return new Order(id, by, dryRun, strict, reason);
         }
 
-        /** One that takes a row whatever came before it. */
+        /** Creates a non-strict request. */
         public Order(String id, String by, boolean dryRun) {
             this(id, by, dryRun, false);
         }
     }
 
-    /** What became of one row. */
+    /** The outcome of an action for one dead letter. */
     public enum Outcome {
-        /** It would be replayed, were this not a dry run. */
+        /** Dry run: the row would be replayed. */
         WOULD_REPLAY(true),
-        /** It is on its way again, with a full new budget; how it ends is seen in its topic or its row. */
+        /** The row was submitted again with its attempts reset. It may still fail. */
         REPLAYED(true),
-        /** The command is pending: the router takes the letter away when it hears of it. Nothing was changed. */
+        /** Unchanged: the command is already pending, and the router will remove the dead letter. */
         ALREADY_REQUEUED(true),
-        /** Its letter would be taken away, were this not a dry run: nothing is left to run, or it is to be discarded. */
+        /** Dry run: the dead letter would be removed, because it is discarded or its row can no longer run. */
         WOULD_CLEAR(true),
-        /** Its letter was taken away. */
+        /** The dead letter was removed. */
         CLEARED(true),
-        /** Its key would go on behind it, were this not a dry run. */
+        /** Dry run: the key would be unblocked. */
         WOULD_SKIP(true),
-        /** The router was told that its key goes on behind it; its letter stays. */
+        /** The router was asked to unblock the key. The dead letter is kept. */
         SKIPPED(true),
-        /** Asked to skip it, while its key does not stop at it: nothing was changed. */
+        /** Unchanged: the row to skip does not stop its key. */
         NOT_HALTED(false),
-        /** A worker has the command right now: nothing was changed. */
+        /** Unchanged: the command is locked, usually by a worker. */
         RUNNING(false),
-        /** The command changed while it was looked at: nothing was changed here. */
+        /** Unchanged: the command's status changed concurrently. */
         NOT_DEAD(false),
-        /** There is no such command in this database, and the letter is of another one. */
+        /** Unchanged: the row is in no configured database. */
         NOT_FOUND(false),
-        /** A younger pending command has its dedup key: cancel that one first. */
+        /** Unchanged: a newer pending command has the same dedup key and must be cancelled first. */
         DUPLICATE(false),
-        /** Its dead letter carries no payload, because the row is too large or has secrets, and nothing else can give it: nothing was changed. */
+        /** Unchanged: the payload was omitted, for its size or its secrets, and cannot be restored. */
         PAYLOAD_OMITTED(false),
-        /** Its dead letter carries no payload, and that of the row does not fit yet: nothing was changed. */
+        /** Unchanged: the omitted payload still exceeds the size limit. */
         STILL_TOO_LARGE(false),
-        /** Newer rows of its key were delivered, or nobody can tell, and the replay is a strict one: nothing was changed. */
+        /** Unchanged: the replay is strict, and newer rows of the key were or may have been delivered. */
         NEWER_DELIVERED(false),
-        /** The engine could not read the row and carried only a part of it: it would come back altered. */
+        /** Unchanged: the engine captured only part of the row, so a replay would deliver altered data. */
         MALFORMED(false);
 
         private final boolean isDone;
@@ -87,29 +84,27 @@ public final class Replay {
             this.isDone = isDone;
         }
 
-        /** Nothing is left to do about it. */
+        /** Whether the row needs no further action from the operator. */
         public boolean isDone() {
             return isDone;
         }
 
-        /** In lower case with hyphens. */
+        /** Returns the name in lower case with hyphens. */
         public String text() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
     /**
-     * Rows of the same key that are newer and were delivered while this one was a dead letter.
+     * The number of newer rows of a key that were delivered while an older row was a dead letter.
      *
-     * @param rows so many were seen
-     * @param isComplete whether that is all of them; not when the raw topic does not reach back, or would take too long to read
+     * @param isComplete false if the count is a lower bound, because raw records have expired or the scan timed out
      */
     public record Newer(long rows, boolean isComplete) {
 
-        /** There are none: the row has no key, or nothing has passed it. */
         public static final Newer NONE = new Newer(0, true);
 
-        /** A number; with a plus when there may be more. */
+        /** Returns the count, followed by a plus sign if it is a lower bound. */
         public String text() {
             return isComplete ? Long.toString(rows) : rows + "+";
         }
@@ -120,15 +115,15 @@ public final class Replay {
             }
             return isComplete
                     ? Optional.empty()
-                    : Optional.of("whether newer rows of its key were delivered cannot be seen any more");
+                    : Optional.of("cannot determine whether newer rows of its key were delivered");
         }
     }
 
     /**
-     * One row and its outcome.
+     * A dead letter and the outcome of an action on it.
      *
-     * @param because more about the outcome, for people; may be empty
-     * @param newer rows of its key that went before it; empty when that was not looked at
+     * @param because an explanation for the operator; may be empty
+     * @param newer empty if newer rows were not counted
      */
     public record Row(DeadLetter letter, Outcome outcome, String because, Optional<Newer> newer) {
 
@@ -144,7 +139,7 @@ public final class Replay {
             return new Row(letter, outcome, because, Optional.of(seen));
         }
 
-        /** A strict replay leaves a row alone that would come too late. */
+        /** Adds the count of newer rows. In a strict replay, refuses a row that would be delivered out of order. */
         Row judgedBy(Newer seen, Order order) {
             Optional<String> objection = order.strict() ? seen.objection() : Optional.empty();
             return outcome != Outcome.WOULD_REPLAY || objection.isEmpty()
@@ -152,13 +147,12 @@ public final class Replay {
                     : new Row(letter, Outcome.NEWER_DELIVERED, objection.get()).with(seen);
         }
 
-        /** The same with another outcome. */
         Row as(Outcome other) {
             return new Row(letter, other, because, newer);
         }
 
         static Row foreign(DeadLetter letter) {
-            String why = "source %s is not one of the configuration's".formatted(letter.source());
+            String why = "source %s is not configured".formatted(letter.source());
             return new Row(letter, Outcome.NOT_FOUND, why);
         }
 
@@ -171,28 +165,34 @@ public final class Replay {
                             : "insert a corrected row");
         }
 
-        /** The outcome, and why. */
+        /** Returns the outcome and its explanation for display. */
         public String text() {
             return because.isEmpty() ? outcome.text() : outcome.text() + ": " + because;
         }
     }
 
-    /** How the replay ended. */
+    /** Whether an action ran to its end, was fenced or failed. */
     public enum Ending {
-        /** Every selected row was looked at. */
+        /** Every selected row was processed. */
         COMPLETE,
-        /** Another operator began to replay the same dead letters: what is not in the rows is theirs now. */
+        /**
+         * Another operator started an action on the same channel. Rows missing from the report were left to that
+         * operator.
+         */
         FENCED,
-        /** Something outside failed when rows had been done: what is not in the rows was not reached, or nobody knows. Run it again. */
+        /**
+         * Kafka or the database failed part-way. The outcome of rows missing from the report is unknown; repeat the
+         * action.
+         */
         FAILED
     }
 
     /**
-     * What came of it.
+     * The result of a replay, skip or discard.
      *
-     * @param rows what was done for certain, in the order in which it was done
-     * @param remaining selected rows that were not reached
-     * @param because what failed, for people; may be empty
+     * @param rows the confirmed outcomes, in processing order
+     * @param remaining the number of selected rows that were not processed
+     * @param because the failure message; may be empty
      */
     public record Report(Order order, List<Row> rows, int remaining, Ending ending, String because) {
         public Report {
@@ -207,7 +207,7 @@ public final class Replay {
             return new Report(order, rows, 0, Ending.COMPLETE);
         }
 
-        /** What was done is told, whatever failed after it; if nothing was, the failure is all there is to tell. */
+        /** Returns a partial report, or throws the failure if no row was processed. */
         static Report failed(Order order, List<Row> rows, int remaining, RuntimeException failure) {
             if (rows.isEmpty()) {
                 throw failure;
@@ -215,12 +215,11 @@ public final class Replay {
             return new Report(order, rows, remaining, Ending.FAILED, String.valueOf(failure.getMessage()));
         }
 
-        /** Rows of one outcome. */
         public long count(Outcome outcome) {
             return rows.stream().filter(row -> row.outcome() == outcome).count();
         }
 
-        /** Nothing is left to do about any row that was selected. */
+        /** Whether the action completed and no selected row needs further action. */
         public boolean isDone() {
             return ending == Ending.COMPLETE
                     && remaining == 0

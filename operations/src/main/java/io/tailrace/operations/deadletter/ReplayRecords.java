@@ -18,12 +18,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replay writes: the letter itself to the retry topic, a tombstone to the dead letter topic. What is cleared goes nowhere, and of a
- * command only the row is changed: of both the operations topic keeps who did it and why.
+ * Builds the Kafka records that replay, skip or discard a dead letter. These are records for the retry topic,
+ * tombstones for the dead letter topic, and audit records for the operations topic.
  */
 final class ReplayRecords {
 
-    /** What a dead letter says again under other names. */
+    /** The Kafka Streams error headers, which duplicate Tailrace's own. */
     private static final List<HeaderName> TOLD_TWICE = Arrays.stream(HeaderName.values())
             .filter(name -> name.key().startsWith(HeaderName.STREAMS_PREFIX))
             .toList();
@@ -44,8 +44,8 @@ final class ReplayRecords {
     }
 
     /**
-     * Takes a letter away for good, with a note of who and why, and says that nobody needs the secrets of its row any more. All who do that
-     * have to do it by this: a discard, and a letter whose row can run no more.
+     * Returns a tombstone, an audit record and, if the row has secrets, a request to scrub them. Every permanent
+     * removal must use this method.
      */
     List<ProducerRecord<byte[], byte[]>> clear(DeadLetter letter, String because) {
         ProducerRecord<byte[], byte[]> note = note(letter, "cleared", "cleared (" + because + ")");
@@ -59,7 +59,7 @@ final class ReplayRecords {
         return !(isCommand ? secrets.ofCommand(letter.name()) : secrets.ofEvent(letter.name())).isEmpty();
     }
 
-    /** Says that nobody needs the row any more, to those who take the secrets out of rows. */
+    /** Marks the row as finished, so that its secrets can be scrubbed. */
     private ProducerRecord<byte[], byte[]> done(DeadLetter letter) {
         Headers.Builder headers = Headers.builder()
                 .put(HeaderName.CE_ID, letter.rowId())
@@ -75,11 +75,11 @@ final class ReplayRecords {
         return toRetry(letter, null, headers.build());
     }
 
-    /** As {@link #clear}; and if the key of the row stopped at it, the router lets the key go on. */
+    /** Like {@link #clear}, and also asks the router to unblock the key if the row stops it. */
     List<ProducerRecord<byte[], byte[]>> discard(DeadLetter letter, String because) {
         Headers headers = letter.headers();
-        boolean mayHalt = !letter.x().equals(Topics.COMMANDS) // Of a command the row tells the router.
-                && !letter.isOrder() // Its headers name a row that has a letter of its own.
+        boolean mayHalt = !letter.x().equals(Topics.COMMANDS) // A command's cancellation reaches the router by WAL.
+                && !letter.isOrder() // Its headers refer to a row that has its own dead letter.
                 && letter.orderingKey().isPresent()
                 && headers.text(HeaderName.CE_SOURCE).isPresent()
                 && headers.place(HeaderName.SEQ).isPresent();
@@ -89,34 +89,36 @@ final class ReplayRecords {
                 : clear(letter, because);
     }
 
-    /** The key goes on behind the row at which it stops; the letter stays where it is. */
+    /** Asks the router to unblock the key. The dead letter is kept. */
     List<ProducerRecord<byte[], byte[]>> skip(DeadLetter letter) {
         return List.of(laneCommand(letter, "skip"), skipNote(letter));
     }
 
-    /** Who lets the key of a command go on: the row and the records that follow do not say it. */
     ProducerRecord<byte[], byte[]> skipNote(DeadLetter letter) {
         return note(letter, "skipped", "skipped");
     }
 
-    /** Heard in order with the replays of the key: it means something only while the row heads its lane, halted. */
+    /**
+     * Builds a control record, which is ordered with the key's replays. It unblocks the key only if the row is the
+     * stopped head of its lane.
+     */
     private ProducerRecord<byte[], byte[]> laneCommand(DeadLetter letter, String act) {
         Headers headers = letter.headers().withoutDelivery().toBuilder()
                 .put(HeaderName.KIND, Kind.CONTROL.text())
                 .put(HeaderName.CONTROL, act)
-                // What an event of a subscription died at; one of the router has none.
+                // The revision at which a subscription's event failed. Routed events have none.
                 .put(HeaderName.TURN, letter.headers().number(HeaderName.TURN).orElse(0))
                 .put(HeaderName.SEQ, letter.headers().text(HeaderName.SEQ).orElse(""))
                 .build();
         return toRetry(letter, null, headers);
     }
 
-    /** Who asks that the row of a command be pending again: the row and the records that follow do not say it. */
+    /** Records who replayed a command, because neither its row nor its later records show that. */
     ProducerRecord<byte[], byte[]> requeue(DeadLetter letter) {
         return note(letter, "requeue", "requeue asked for");
     }
 
-    /** Its timestamp says when. The key is its own: nothing is compacted away. */
+    /** Builds an audit record. Its key is unique, so compaction keeps it. */
     private ProducerRecord<byte[], byte[]> note(DeadLetter letter, String act, String what) {
         String key = "%s/%s/%s/%s".formatted(act, letter.x(), letter.key(), order.id());
         String why = order.why().isEmpty() ? "" : " why=" + order.why();
@@ -127,8 +129,7 @@ final class ReplayRecords {
 
     private ProducerRecord<byte[], byte[]> replay(DeadLetter letter) {
 
-        // A dead letter's value is never null, because null would be its tombstone; here it is what the row holds, or
-        // nothing.
+        // A dead letter without a payload has an empty value, because null is a tombstone. Restore the null.
         byte[] value = letter.payload() != DeadLetter.Payload.INLINE
                 ? null
                 : letter.value().array();
@@ -140,7 +141,10 @@ final class ReplayRecords {
         return new ProducerRecord<>(topics.retry(letter.x()), null, key, value, KafkaHeaders.to(headers));
     }
 
-    /** Reason, errors and first failure stay until the row succeeds or fails anew; attempts and waits begin again. */
+    /**
+     * Resets attempts and delays. The reason, error and first failure time are kept until the row succeeds or fails
+     * again.
+     */
     private Headers headers(DeadLetter letter) {
         Headers.Builder headers = letter.headers().toBuilder();
         TOLD_TWICE.forEach(headers::remove);
@@ -155,7 +159,7 @@ final class ReplayRecords {
                 .build();
     }
 
-    /** To the partition the dead letter was read from: elsewhere it would take nothing away. */
+    /** Targets the partition that holds the dead letter, because compaction works per partition. */
     private ProducerRecord<byte[], byte[]> tombstone(DeadLetter letter) {
         byte[] key = Bytes.utf8(letter.key()).array();
         return new ProducerRecord<>(

@@ -10,15 +10,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Which dead letters are meant: those that fit everything that is said.
+ * A filter for dead letters. All given criteria must match.
  *
- * @param rowIds any of these row ids or {@linkplain DeadLetter#letterId() letter ids}; empty for all
- * @param reason parked for this reason
- * @param name of this event or command; {@code sales.*} takes every name that begins with {@code sales.}
- * @param orderingKey of this key
- * @param sources of these sources, as {@code ce_source} names them; empty for all
- * @param limit at most so many, the first in order; more than zero
- * @param failed when the row failed last, or its letter was written if that is not known
+ * @param rowIds row ids or {@linkplain DeadLetter#letterId() letter ids}; empty for all
+ * @param name an exact event or command name, or a prefix such as {@code sales.*}
+ * @param sources {@code ce_source} values; empty for all
+ * @param limit the maximum number of results, applied after sorting; at least 1
+ * @param failed matches the time of the last failure, or the record timestamp if that is unknown
  */
 public record Selection(
         Set<String> rowIds,
@@ -29,7 +27,6 @@ public record Selection(
         int limit,
         TimeWindow failed) {
 
-    /** All there are. */
     public static final Selection ALL =
             new Selection(Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
 
@@ -44,7 +41,7 @@ public record Selection(
         }
     }
 
-    /** Of all sources. */
+    /** Matches all sources and failure times. */
     public Selection(
             Set<String> rowIds,
             Optional<String> reason,
@@ -54,27 +51,23 @@ public record Selection(
         this(rowIds, reason, name, orderingKey, Set.of(), limit, TimeWindow.ALWAYS);
     }
 
-    /** The same of these sources alone, as {@code ce_source} names them; none for all. */
     public Selection ofSources(Set<String> these) {
         return new Selection(rowIds, reason, name, orderingKey, these, limit, failed);
     }
 
-    /** The same, at most so many. */
     public Selection limitedTo(int most) {
         return new Selection(rowIds, reason, name, orderingKey, sources, most, failed);
     }
 
-    /** The same, of rows whose last failure lies in a window. */
     public Selection failedIn(TimeWindow window) {
         return new Selection(rowIds, reason, name, orderingKey, sources, limit, window);
     }
 
-    /** These rows. */
     public static Selection ofRows(Set<String> rowIds) {
         return new Selection(rowIds, Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
     }
 
-    /** @throws OperationFailed when a row id of this selection names several of the letters */
+    /** @throws OperationFailed if a row id of this filter matches several dead letters */
     void requireUnambiguous(List<DeadLetter> found) {
         found.stream().collect(Collectors.groupingBy(DeadLetter::rowId)).forEach((rowId, letters) -> {
             if (letters.size() > 1 && rowIds.contains(rowId)) {
@@ -85,7 +78,7 @@ public record Selection(
         });
     }
 
-    /** Exactly these letters, at least one, and none that gets one of their row ids later. */
+    /** Matches exactly these dead letters, and no later one with the same row id. The list must not be empty. */
     static Selection of(List<DeadLetter> letters) {
         return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
     }

@@ -1,16 +1,16 @@
 package io.tailrace.operations.deadletter;
 
-/** How the row of a command stands, as a look at it tells that takes no lock and changes nothing. */
+/** The status of the command row that belongs to a dead letter. The names match the values of the status query. */
 enum Standing {
-    /** There is none. */
+    /** The row does not exist. */
     GONE,
     PENDING,
     COMPLETED,
     CANCELLED,
-    /** To be requeued. */
+    /** Dead and replayable. */
     DEAD,
-    /** Dead, and another transaction has it. */
+    /** Dead and locked by another transaction. */
     DEAD_AND_TAKEN,
-    /** Dead, and a younger pending command has its dedup key. */
+    /** Dead, and a newer pending command has the same dedup key. */
     DEAD_AND_FOLLOWED
 }

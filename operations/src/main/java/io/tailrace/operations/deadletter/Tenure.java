@@ -9,16 +9,15 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionDescription;
 
 /**
- * The time in which one operator has a transactional id for itself, as the broker sees it.
+ * Detects whether another operator has taken over the shared Kafka transactional id.
  *
- * <p>A producer is not always told that another has taken its id. Where the epoch moves with every commit (KIP-890), a commit that comes
- * while the other is just taking over looks to the broker like a commit said twice, or meets a state that is on its way, and is answered
- * with "invalid state" or with an error of the server's own. Who takes that for an accident and begins anew ends the one who came later.
- * So it is asked first: the epoch is this operator's own as long as it has grown by no more than his commits.
+ * <p>A fenced producer does not always get a fencing error. When every commit raises the epoch (KIP-890), a commit
+ * during a takeover can fail with an invalid-state or server error. Retrying it would fence the newer operator. This
+ * class therefore asks the broker: the id was taken over if its epoch grew by more than this operator's commits.
  */
 final class Tenure {
 
-    /** What the broker is doing about the other operator is not seen before it is done. */
+    /** A takeover is visible only after the broker has completed it, so the check is repeated. */
     private static final int LOOKS = 5;
 
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
@@ -33,7 +32,7 @@ final class Tenure {
         this.transactionalId = transactionalId;
     }
 
-    /** The id has just been initialised. */
+    /** Call directly after {@code initTransactions()}. */
     void begins() {
         begin = now();
     }
@@ -42,7 +41,10 @@ final class Tenure {
         commits++;
     }
 
-    /** Another operator has begun since. False as well when the broker says nothing. Takes a second where he has not. */
+    /**
+     * Whether another operator has taken over; false if the broker does not respond. Blocks for about a second if there
+     * was no takeover.
+     */
     boolean isOver() {
         for (int look = 1; ; look++) {
             Optional<TransactionDescription> now = now();

@@ -20,8 +20,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Rows of one {@code x} that wait on the lanes of their keys, as the changelog of the router's store tells: one partition holds those of a
- * partition of the raw topic.
+ * Reads the changelog of the router's state store to find the waiting rows of each key in one channel. Changelog
+ * partitions correspond to raw topic partitions.
  */
 final class WaitingRows {
 
@@ -29,15 +29,14 @@ final class WaitingRows {
 
     private final String x;
 
-    /** By key: the rows on its lane, and whether the key stops there. */
+    /** For each lane, the places of its rows and whether each row stops the key. */
     private final Map<LaneKey, NavigableMap<Place, Boolean>> waiting = new HashMap<>();
 
-    /** @param x {@code events}, {@code commands} or a subscription */
     WaitingRows(String x) {
         this.x = x;
     }
 
-    /** @return whether it was read to its end; a changelog that was never made is empty */
+    /** Returns false if the deadline expired before the end was reached. A missing changelog counts as empty. */
     boolean read(KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, NewerRows.Deadline deadline) {
         if (consumer.partitionsFor(changelog.topic()).isEmpty()) {
             return true;
@@ -58,7 +57,7 @@ final class WaitingRows {
         return lane(key).containsKey(place);
     }
 
-    /** Rows of the key that are on its lane, in order: whether the key stops at them. */
+    /** Returns the places of the key's waiting rows, each mapped to whether the row stops the key. */
     NavigableMap<Place, Boolean> lane(Key key) {
         LaneKey stored = LaneKey.of(x, key.source(), key.key(), "");
         return waiting.getOrDefault(stored, Collections.emptyNavigableMap());

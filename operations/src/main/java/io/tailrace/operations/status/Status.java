@@ -37,12 +37,13 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * How far everything has come: slot and position of each source, what waits, what is dead. Looks at PostgreSQL and Kafka from outside and so works
- * while the parts are down; what cannot be reached is said, and the rest is still told. Thread-safe.
+ * Collects the data for {@code tailrace status}: replication slots, engine positions, consumer lag, and command and
+ * dead letter counts. Queries PostgreSQL and Kafka directly, so it works while Tailrace is down. An unreachable server
+ * yields a partial report. Thread-safe.
  */
 public final class Status {
 
-    /** Names in {@link Report#unknown}. */
+    /** This and the following constants are the keys of {@link Report#unknown}. */
     public static final String SLOT = "slot";
 
     public static final String COMMANDS = "commands";
@@ -74,14 +75,13 @@ public final class Status {
     }
 
     /**
-     * What was seen.
+     * The status of a namespace.
      *
-     * @param sources in the order of the configuration
-     * @param lags by reader
-     * @param deadLetters by {@code x}, then by reason
-     * @param haltedKeys dead letters at which a key stops
-     * @param unknown what could not be looked at, by its name, with a few words why: none of it is known to be absent
-     * @param problems what could not be reached, of all sources too, in words
+     * @param sources in configuration order
+     * @param deadLetters counts by channel, then by reason
+     * @param haltedKeys the number of dead letters that stop their key
+     * @param unknown the items that could not be read, each with a short reason; their empty values do not mean absence
+     * @param problems the error messages, including those of all sources
      */
     public record Report(
             List<OfSource> sources,
@@ -92,13 +92,11 @@ public final class Status {
             List<String> problems) {}
 
     /**
-     * What was seen of one source.
+     * The status of one source database.
      *
-     * @param name of the source
-     * @param slot absent when there is none
-     * @param position the engine's, as it stands in Kafka; absent before its first start
-     * @param commands by state
-     * @param dueCommands pending ones that may run by now
+     * @param slot empty if the slot does not exist
+     * @param position empty before the engine's first start
+     * @param dueCommands the number of pending commands that are due
      * @param unknown as in {@link Report}
      */
     public record OfSource(
@@ -111,7 +109,7 @@ public final class Status {
 
         private static final Pattern COMMIT = Pattern.compile("\"lsnCommit\":\"([0-9A-F]+)/([0-9A-F]+)\"");
 
-        /** Log between the last commit that is in Kafka and the log's end; empty when one of the two is not known. */
+        /** Returns the bytes of WAL after the last commit that is in Kafka, or empty if the slot or position is unknown. */
         public Optional<Long> positionLagBytes() {
             Matcher commit = COMMIT.matcher(position.map(Position::json).orElse(""));
             if (!commit.find()) {
@@ -120,7 +118,7 @@ public final class Status {
             long known = lsn(commit.group(1), commit.group(2));
             return slot.flatMap(seen -> seen.confirmedLsn().map(text -> {
                 String[] halves = text.split("/", 2);
-                // The server moves on between the two looks; what is ahead of it is not behind.
+                // The position is read after the slot, so it may be ahead.
                 return Math.max(0, lsn(halves[0], halves[1]) + seen.lagBytes() - known);
             }));
         }
@@ -131,13 +129,13 @@ public final class Status {
     }
 
     /**
-     * The replication slot.
+     * The state of the engine's replication slot.
      *
      * @param walStatus {@code reserved}, {@code extended}, {@code unreserved} or {@code lost}
      * @param lagBytes WAL written and not yet confirmed
-     * @param retainedBytes WAL that the server keeps for it
-     * @param safeBytes WAL that may still be written before the slot is in danger; empty when nothing limits it
-     * @param failover whether standbys keep a copy of it; empty before PostgreSQL 17
+     * @param retainedBytes WAL that the server retains for the slot
+     * @param safeBytes WAL that can still be written before the slot may be invalidated; empty if unlimited
+     * @param failover whether the slot is synchronized to standbys; empty before PostgreSQL 17
      */
     public record SlotState(
             String name,
@@ -150,32 +148,29 @@ public final class Status {
             Optional<Boolean> failover) {}
 
     /**
-     * The position record.
+     * The WAL position that the engine has stored in Kafka.
      *
-     * @param json as the engine wrote it
-     * @param ageMs how long ago; an engine that runs writes it with every heartbeat
+     * @param ageMs the age of the record; a running engine rewrites it with every heartbeat
      */
     public record Position(String json, long ageMs) {}
 
     /**
-     * How far a consumer group is behind on a topic.
+     * The lag of a consumer group on a topic.
      *
-     * @param mostRecords that it may still get: offsets between the committed ones and the ends. The markers and the aborted records of
-     *     transactions have offsets too, so that an idle group may stand before the marker of the last one in each partition; only 0 is
-     *     exact
+     * @param mostRecords end offsets minus committed offsets. This is an upper bound, because transaction markers and
+     *     aborted records also take offsets; an idle group may show 1 per partition
      */
     public record Lag(String reader, String topic, long mostRecords) {}
 
-    /** Looks at everything once. */
     public Report look() {
         return look(source -> Optional.empty(), Optional.empty());
     }
 
     /**
-     * Looks at everything once, but not at a server that is known not to answer.
+     * Collects the status, skipping servers that are already known to be unusable.
      *
-     * @param sourceProblem why PostgreSQL need not be asked, by the configuration of each source; for the problems of the report
-     * @param kafkaProblem why Kafka need not be asked
+     * @param sourceProblem returns the known error of a source, which is copied to the report
+     * @param kafkaProblem the known error of Kafka, which is copied to the report
      */
     public Report look(Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
         List<String> problems = new ArrayList<>();
@@ -193,7 +188,7 @@ public final class Status {
                     DEAD_LETTERS, noKafka, () -> Optional.of(deadLetters(x)), Optional.<List<DeadLetter>>empty());
             letters.ifPresent(all -> deadLetters.put(x, byReason(all)));
             if (letters.isEmpty()) {
-                looking.unknown.put(HALTED_KEYS, "the dead letters could not be looked at");
+                looking.unknown.put(HALTED_KEYS, "the dead letters could not be read");
             } else {
                 halted += looking.at(HALTED_KEYS, noKafka, () -> halted(letters.get(), looking), 0L);
             }
@@ -233,7 +228,7 @@ public final class Status {
                 Optional.ofNullable(row.getString(8)).map(Boolean::valueOf));
 
         return new Database(one.source())
-                .call("looking at the slot", connection -> Sql.first(connection, SLOT_STATE, state, one.slot()));
+                .call("reading the replication slot", connection -> Sql.first(connection, SLOT_STATE, state, one.slot()));
     }
 
     private static long dueCommands(SourceConfig source) {
@@ -287,17 +282,17 @@ public final class Status {
 
     private long halted(List<DeadLetter> letters, Looking looking) {
         HaltedKeys keys = new HaltedKeys(config);
-        // A database that does not answer is not waited for once more.
+        // After an earlier failure, avoid waiting for the database again.
         Halts seen = looking.problems.isEmpty() ? keys.look(letters) : keys.ofLanes(letters);
         if (!seen.isComplete()) {
             looking.unknown.put(
                     HALTED_KEYS,
-                    "%d or more, not all could be seen".formatted(seen.byRow().size()));
+                    "%d or more, the check was incomplete".formatted(seen.byRow().size()));
         }
         return seen.byRow().size();
     }
 
-    /** What goes wrong while looking. */
+    /** Runs status queries and records their failures instead of throwing. */
     private static final class Looking {
         private final List<String> problems;
         private final Map<String, String> unknown = new TreeMap<>();
@@ -321,7 +316,7 @@ public final class Status {
         }
     }
 
-    /** A status that takes a minute is none. */
+    /** Shortens Kafka's default timeouts, so that an outage does not delay the report by minutes. */
     private static KafkaConfig impatient(KafkaConfig kafka) {
         Map<String, String> properties = new HashMap<>(kafka.properties());
         properties.putIfAbsent("default.api.timeout.ms", "10000");

@@ -5,12 +5,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inbox row of an event that is sent again.
+ * The inbox row of an event that is to be dispatched to a subscription again.
  *
- * @param name of the event; absent if the row does not say
- * @param rawPartition where the event was captured
- * @param rawOffset where the event was captured
- * @param isDead whether only its letter is missing
+ * @param name the event name; null if the row does not store it
+ * @param rawPartition the event's partition in the raw topic
+ * @param rawOffset the event's offset in the raw topic
+ * @param isDead whether the row is dead, and is sent only to have its dead letter written
  */
 public record InboxRow(
         UUID id,
@@ -22,7 +22,6 @@ public record InboxRow(
         int turn,
         boolean isDead) {
 
-    /** The same row with another revision. */
     public InboxRow atTurn(int next) {
         return new InboxRow(id, name, orderingKey, rawPartition, rawOffset, place, next, isDead);
     }

@@ -14,10 +14,13 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Sends events that have an inbox row to the executors of one subscription, as a lane would. Used by one thread. */
+/**
+ * Writes events to a subscription's redelivery topic, in the same format as the router. Each event must have an inbox
+ * row. Not thread-safe.
+ */
 public final class Redeliveries implements AutoCloseable {
 
-    /** Payloads that are sent before the next are read. */
+    /** The batch is flushed when its payloads reach this size. */
     private static final int BATCH_BYTES = 8 << 20;
 
     private final TailraceConfig config;

@@ -32,8 +32,8 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /**
- * Deletes what is left of a subscription that was removed from the configuration. Every step can be repeated, so a second run finishes one
- * that failed. Opens its clients for each call. Thread-safe.
+ * Deletes the remaining state of a subscription that was removed from the configuration. Every step is idempotent, so a
+ * second run finishes a failed one. Opens its clients for each call. Thread-safe.
  */
 public final class RemovedSubscription {
 
@@ -49,10 +49,10 @@ public final class RemovedSubscription {
     private final String name;
 
     /**
-     * What was found, and removed unless it was a dry run.
+     * The state that a subscription had before the clean-up.
      *
-     * @param deliveries pending and dead inbox rows
-     * @param topics of the subscription; these are left to the operator
+     * @param deliveries the number of pending and dead inbox rows
+     * @param topics the subscription's topics, which the operator must delete
      */
     public record Found(long deliveries, long pauses, int deadLetters, List<String> topics) {}
 
@@ -175,7 +175,10 @@ public final class RemovedSubscription {
         return Sender.note(topics, "forgotten/" + name + "/" + order.id(), line);
     }
 
-    /** One for each task. Its key hashes to the task's partition, because the task repeats the request under that key. */
+    /**
+     * Builds one request per router task. Its key hashes to the task's partition, because the task repeats the request
+     * under that key.
+     */
     private List<ProducerRecord<byte[], byte[]>> requests(int partitions) {
         Headers headers = Headers.builder()
                 .put(HeaderName.KIND, Kind.CONTROL.text())

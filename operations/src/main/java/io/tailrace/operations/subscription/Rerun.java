@@ -35,19 +35,23 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one subscription handle past events of one source again. It reads the raw topic, makes the events' completed inbox rows pending,
- * and then sends the events to the subscription's redelivery topic. After a crash between the last two steps, a repeat or upkeep sends them.
- * Thread-safe.
+ * Makes a subscription handle completed events of one source again. It reads the raw topic, sets the events' inbox rows
+ * to pending, and then sends the events to the redelivery topic. After a crash between the last two steps, a repeated
+ * call or upkeep sends them. Thread-safe.
+ *
+ * <p>Resetting consumer offsets instead would require stopped executors and overflow the lanes. A round number
+ * identifies the rerun, because a relative time window moves between calls. Events without an inbox row are skipped, to
+ * respect {@code from: latest}.
  */
 public final class Rerun {
 
     private static final Duration POLL = Duration.ofMillis(200);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** Records are found by the engine's clock, and selected by the database's. */
+    /** A margin for the seek: record timestamps use the engine's clock, but the window uses the database's. */
     private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
-    /** What a rerun does with an event. */
+    /** The outcome of a rerun for one event. */
     public enum Outcome {
         /** Sent to be handled again; in a dry run, it would be. */
         RERUN,
@@ -128,7 +132,10 @@ public final class Rerun {
                 .toList();
     }
 
-    /** Returns the end offsets. All up to them is read: a recovery appends old events. */
+    /**
+     * Seeks to the start of the window and returns the end offsets. Reading must continue to the end, because a
+     * recovery appends old events.
+     */
     private static Map<TopicPartition, Long> seek(
             KafkaConsumer<byte[], byte[]> consumer, List<TopicPartition> partitions, Instant since) {
         long from = since.isAfter(Instant.EPOCH.plus(CLOCK_SKEW))
@@ -181,7 +188,7 @@ public final class Rerun {
             if (headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()) {
                 counts.merge(Outcome.NOT_RETAINED, 1L, Long::sum);
             } else {
-                // Of events that share an id, the inbox lets only the first run.
+                // If events share an id, the inbox lets only the first run.
                 event(record, headers)
                         .ifPresent(event -> events.putIfAbsent(event.row().id(), event));
             }

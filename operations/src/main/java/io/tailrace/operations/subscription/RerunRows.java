@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The inbox rows of one rerun. Each statement commits by itself and uses the primary key, except for {@link #expired}. */
+/**
+ * Reads and reopens the inbox rows of events that a subscription is to handle again. Statements auto-commit, and all
+ * but {@link #expired} use the primary key.
+ */
 final class RerunRows {
 
     /** Events may share an id; the row belongs to the one with its name and key. */
@@ -30,7 +33,7 @@ final class RerunRows {
                 WHEN d.rerun >= a.round THEN 'ALREADY_RERUN' ELSE 'RERUN' END
             FROM a, e, %s d""");
 
-    /** Upkeep counts from not_before when it looks for lost rows. */
+    /** Sets not_before, so that upkeep does not treat the reopened row as overdue at once. */
     private static final String REOPEN = EVENTS.formatted("""
             UPDATE %s d SET status = 'PENDING', rerun = a.round, turn = d.turn + 1, attempts = 0, place = e.place,
                 not_before = clock_timestamp(), completed_at = NULL, last_error = NULL, first_failed_at = NULL, failed_at = NULL,
@@ -60,7 +63,7 @@ final class RerunRows {
         this.round = round;
     }
 
-    /** What a rerun would do with each event that has a row. */
+    /** Returns the outcome that a rerun would have for each event with an inbox row. */
     Map<UUID, State> read(List<InboxRow> events) throws SQLException {
         return query(READ, events);
     }

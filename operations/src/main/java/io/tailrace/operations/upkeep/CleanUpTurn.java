@@ -7,10 +7,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
-/**
- * Whose turn it is to delete: of the upkeep and of all operators that purge, one at a time in a database. A session advisory lock, given
- * back when the work has ended, or with the session.
- */
+/** A session advisory lock that lets only one purge run in a schema at a time, whether by upkeep or by an operator. */
 public final class CleanUpTurn {
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
@@ -21,17 +18,16 @@ public final class CleanUpTurn {
         this.name = "tailrace clean-up of " + tables.schema();
     }
 
-    /** What is done in it. */
     @FunctionalInterface
     public interface Work<T> {
         T done() throws SQLException;
     }
 
     /**
-     * Waits for the turn, and works.
+     * Acquires the lock, runs the work and releases the lock.
      *
-     * @param connection commits by itself; the work is done on it
-     * @return empty when somebody else has it for longer than that, or when a stop comes
+     * @param connection in auto-commit mode; the work must use this connection
+     * @return empty on timeout or shutdown
      */
     public <T> Optional<T> in(Connection connection, Duration patience, Waiting waiting, Work<T> work)
             throws SQLException {
@@ -48,7 +44,7 @@ public final class CleanUpTurn {
             try {
                 AdvisoryLocks.unlock(connection, name);
             } catch (SQLException lost) {
-                // The session has ended, and the turn with it.
+                // The session has ended, which released the lock.
                 failed.addSuppressed(lost);
             }
             throw failed;

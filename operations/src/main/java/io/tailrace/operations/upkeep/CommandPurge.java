@@ -14,19 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes commands that are completed or cancelled before their time is over. What the engine has not read for certain stays, and so
- * does a command that is scheduled for later than the age allows. Opens a connection for each call. Thread-safe.
+ * Deletes completed and cancelled commands at an operator's request, ahead of retention. Keeps rows that the engine has
+ * not confirmed, and rows whose {@code run_at} is not old enough. Opens a connection for each call. Thread-safe.
  */
 public final class CommandPurge {
 
-    /** A younger row may still be needed by a record of it that is under way. */
+    /** A record in transit may still need a more recent row. */
     public static final Duration LEAST_AGE = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPurge.class);
 
     private static final Duration ENGINE_PATIENCE = Duration.ofSeconds(20);
 
-    /** For whoever is deleting now. */
     private static final Duration TURN_PATIENCE = Duration.ofSeconds(20);
 
     private final Database database;
@@ -34,7 +33,7 @@ public final class CommandPurge {
     private final EngineRead engine;
     private final CleanUpTurn turn;
 
-    /** @param config with one source */
+    /** @param config restricted to one source */
     public CommandPurge(TailraceConfig config) {
         this.database = new Database(config.source());
         this.tables = config.source().tables();
@@ -43,13 +42,13 @@ public final class CommandPurge {
     }
 
     /**
-     * Deletes them, a thousand in a transaction, with a breath after each; while nobody else deletes.
+     * Deletes the commands in batches, holding the purge lock.
      *
-     * @param name of this name, or with {@code .*} at its end of all that begin so
-     * @param age done for at least so long; {@link #LEAST_AGE} or more
-     * @param dryRun only count them
-     * @return rows; empty when the engine does not confirm that it has read what was written: nothing was deleted
-     * @throws OperationFailed when the database cannot be reached, or the upkeep or another purge is at work for long
+     * @param name an exact name, or a prefix followed by {@code .*}
+     * @param age the minimum time since the command finished; at least {@link #LEAST_AGE}
+     * @param dryRun whether to count only
+     * @return the number of rows; empty if nothing was deleted because the engine did not confirm the WAL in time
+     * @throws OperationFailed if the database is unreachable or the wait for the lock times out
      */
     public Optional<Long> purge(Optional<String> name, Duration age, boolean dryRun) {
         return purge(name, age, dryRun, TURN_PATIENCE);
@@ -76,8 +75,8 @@ public final class CommandPurge {
                             () -> rows.delete(connection, age, read.get(), Set.of(), waiting))
                     .orElseThrow(
                             () -> new OperationFailed(
-                                    "the upkeep or another purge is deleting rows just now: nothing was deleted, try again later"));
-            LOG.warn("Commands that were done were deleted: rows={}", deleted);
+                                    "upkeep or another purge is deleting rows: nothing was deleted, try again later"));
+            LOG.warn("Purged finished commands: rows={}", deleted);
             return Optional.of(deleted);
         });
     }

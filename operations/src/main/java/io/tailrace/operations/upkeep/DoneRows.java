@@ -18,16 +18,17 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Rows of one table that nobody needs any more, when they are old enough and the engine has read them. Deletes them in transactions of a
- * thousand, or fewer if that takes too long, on a connection that commits by itself; lock: the rows. Used by one thread.
+ * Deletes the finished rows of one table once they are old enough and the engine has read them. Deletes up to 1,000
+ * rows per transaction, and fewer after a timeout. Needs an auto-commit connection and takes row locks. Not
+ * thread-safe.
  */
 public final class DoneRows {
 
     private static final String OLDER = "%s < clock_timestamp() - ? * interval '1 millisecond'";
 
     /**
-     * A row whose transaction is older than the oldest that ran at a moment had committed before it. Numbers of transactions that are too old
-     * to be compared look young: such a row stays.
+     * Matches rows that committed before the snapshot with the given xmin. A transaction id too old to compare appears
+     * recent, so its row is kept.
      */
     private static final String READ = "age(t.xmin) > age(?::text::xid)";
 
@@ -35,7 +36,7 @@ public final class DoneRows {
             SELECT t.ctid::text, t.%2$s FROM ONLY %1$s t
             WHERE t.ctid > ?::tid AND t.ctid < ?::tid AND %3$s AND %4$s LIMIT %5$s""";
 
-    /** Found again by all that was said of it: a place may hold another row by now. */
+    /** Repeats all conditions, because the ctid may have been reused by another row. */
     private static final String DELETE =
             "DELETE FROM ONLY %1$s t WHERE t.ctid = ANY (?::tid[]) AND t.%2$s = ANY (?) AND %3$s AND %4$s";
 
@@ -61,12 +62,12 @@ public final class DoneRows {
     private final String id;
     private final String condition;
 
-    /** How often the age stands in the condition. */
+    /** The number of age parameters in the condition. */
     private final int ages;
 
     private final Optional<String> name;
 
-    /** Rows that one DELETE takes; fewer once that took too long. */
+    /** Rows per DELETE; halved after a timeout. */
     private int step = Sweep.ROWS;
 
     private DoneRows(TableNames names, String label, String id, String condition, int ages, Optional<String> name) {
@@ -79,7 +80,7 @@ public final class DoneRows {
         this.name = name;
     }
 
-    /** Events, by when they were inserted. Rows of release 0.1.0 have only {@code occurred_at}. */
+    /** Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. */
     public static DoneRows ofEvents(TableNames names) {
         return new DoneRows(
                 names,
@@ -91,10 +92,10 @@ public final class DoneRows {
     }
 
     /**
-     * Commands that are completed or cancelled, by when that was. One that is scheduled for later stays until then: a record that
-     * brings it to an executor is on its way, and would find no row.
+     * Purges completed and cancelled commands by completion time. {@code run_at} must be old too, because a scheduled
+     * command's record may still reach an executor, which needs the row.
      *
-     * @param name a pattern for LIKE; empty for all
+     * @param name a LIKE pattern; empty for all
      */
     public static DoneRows ofCommands(TableNames names, Optional<String> name) {
         String condition = "t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER.formatted("t.completed_at") + " AND ("
@@ -104,8 +105,8 @@ public final class DoneRows {
     }
 
     /**
-     * Deliveries that are completed or cancelled, by when that was, and dead ones, by when they failed: of those whose letter is gone
-     * nobody will ask again. One at which its key stops stays.
+     * Purges completed and cancelled inbox rows by completion time, and dead ones by failure time. Keeps rows that stop
+     * their key. The caller must exclude rows that have a dead letter.
      */
     public static DoneRows ofDeliveries(TableNames names) {
         String condition = "(t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER.formatted("t.completed_at")
@@ -122,7 +123,10 @@ public final class DoneRows {
         });
     }
 
-    /** Cancels commands that have been dead for so long, unless they are locked or stop their key. Returns how many. */
+    /**
+     * Cancels commands that have been dead for the given time, unless they are locked or stop their key. Returns their
+     * number.
+     */
     public static long giveUpCommands(Connection connection, TableNames names, Duration age, Waiting waiting)
             throws SQLException {
         AtomicLong rows = new AtomicLong();
@@ -130,13 +134,12 @@ public final class DoneRows {
             String sql = GIVE_UP.formatted(stretch.table(), Sweep.ROWS);
             int changed = Sql.run(connection, sql, stretch.after(), stretch.before(), age.toMillis());
             rows.addAndGet(changed);
-            // What is changed is not found again: the stretch is asked from its beginning until nothing is left.
+            // Cancelled rows no longer match, so repeat the range from its start.
             return changed == Sweep.ROWS ? Optional.of(stretch.after()) : Optional.empty();
         });
         return rows.get();
     }
 
-    /** The name of the table. */
     public String table() {
         return label;
     }
@@ -144,12 +147,10 @@ public final class DoneRows {
     private record Found(String ctid, UUID id) {}
 
     /**
-     * Deletes them; a stop leaves the rest.
+     * Deletes the eligible rows and returns their number. Returns early on shutdown.
      *
-     * @param age since when
-     * @param read what the engine has read
-     * @param kept ids of rows that stay
-     * @return rows deleted
+     * @param age the minimum age
+     * @param read only rows committed before this point are deleted
      */
     public long delete(Connection connection, Duration age, Mark read, Set<UUID> kept, Waiting waiting)
             throws SQLException {
@@ -164,7 +165,7 @@ public final class DoneRows {
         return deleted.get();
     }
 
-    /** Counts those that would be deleted. */
+    /** Counts the rows that {@link #delete} would remove. */
     public long count(Connection connection, Duration age, Mark read, Waiting waiting) throws SQLException {
         AtomicLong counted = new AtomicLong();
         Sweep.over(connection, table, waiting, stretch -> {
@@ -175,7 +176,7 @@ public final class DoneRows {
         return counted.get();
     }
 
-    /** Triggers and foreign keys of the application may make a row slow: what takes too long is tried again with half the rows. */
+    /** Retries with half the rows after a timeout, because application triggers and foreign keys can make deletes slow. */
     private long deleteInSteps(
             Connection connection, Sweep.Stretch stretch, List<Found> found, Duration age, Mark read, Waiting waiting)
             throws SQLException {
@@ -206,7 +207,10 @@ public final class DoneRows {
         return deleted;
     }
 
-    /** A new partition has none, and needs one if another tool publishes its deletes. Returns whether a table was changed. */
+    /**
+     * A new partition has no replica identity, and needs one if another tool publishes its deletes. Returns whether a
+     * table was changed.
+     */
     private boolean setReplicaIdentity(Connection connection) throws SQLException {
         return Sql.first(connection, "SELECT " + schema + ".set_replica_identity()", row -> true)
                 .isPresent();

@@ -11,26 +11,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to keep a source up: a session advisory lock of its database. The work is done in the session that holds the lock, so who has
- * lost the one cannot do the other. A holder that stands still loses the session when it has said nothing for longer than it ever does.
- * Used by one thread.
+ * A session advisory lock that selects the one instance that runs upkeep for a source.
+ *
+ * <p>All work uses the session that holds the lock, so a former holder cannot continue. A transaction lock would let
+ * instances alternate. The server ends the session of a stalled holder after an idle timeout. Not thread-safe.
  */
 final class Duty implements AutoCloseable {
 
-    /** Beyond the longest silence between two passes. */
+    /** Added to the longest interval between passes to get the idle timeout. */
     private static final Duration MARGIN = Duration.ofMinutes(5);
 
     private final SourceConfig source;
     private final Duration silence;
     private @Nullable Connection held;
 
-    /** @param silence the longest time between two uses */
+    /** @param silence the longest time between two uses of the session */
     Duty(SourceConfig source, Duration silence) {
         this.source = source;
         this.silence = silence.plus(MARGIN);
     }
 
-    /** The session that holds the lock, which commits by itself; empty while another instance has it. */
+    /** Returns the auto-commit connection that holds the lock, or empty if another instance holds it. */
     Optional<Connection> take() throws SQLException {
         if (isHeld()) {
             return Optional.ofNullable(held);
@@ -50,7 +51,7 @@ final class Duty implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Whether the session is still there, and with it the lock. */
+    /** Whether the session that holds the lock is still alive. */
     boolean isHeld() {
         Connection connection = held;
         try {
@@ -60,7 +61,7 @@ final class Duty implements AutoCloseable {
         }
     }
 
-    /** Gives it back, in whatever state the session is. */
+    /** Releases the lock by closing the session. */
     @Override
     public void close() {
         Connection connection = held;
@@ -69,7 +70,7 @@ final class Duty implements AutoCloseable {
             try {
                 connection.close();
             } catch (SQLException gone) {
-                // It was lost already: then so is the lock.
+                // The session has already ended, which released the lock.
                 held = null;
             }
         }

@@ -7,13 +7,16 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 
-/** What of a database its engine has read for certain, by what its slot has confirmed: that is in Kafka. */
+/**
+ * Waits until the engine's replication slot confirms the current WAL position, which proves that all earlier commits
+ * are in Kafka.
+ */
 public final class EngineRead {
 
-    /** An engine that runs confirms with every heartbeat. */
+    /** A running engine confirms with every heartbeat. */
     private static final Duration LOOK_AGAIN = Duration.ofMillis(500);
 
-    /** The snapshot is taken before the position is: whatever it sees had committed in front of the position. */
+    /** The snapshot is taken before the WAL position, so every row visible in it committed before that position. */
     private static final String MARK = """
             SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint & 4294967295, pg_current_wal_insert_lsn()::text""";
 
@@ -23,22 +26,21 @@ public final class EngineRead {
 
     private final String slot;
 
-    /** @param slot of the engine */
     public EngineRead(String slot) {
         this.slot = Objects.requireNonNull(slot);
     }
 
     /**
-     * A moment, up to which all is read.
+     * The transaction id below which the engine has read all transactions.
      *
-     * @param xmin of its snapshot, 32 bits: every transaction older than that had ended
+     * @param xmin the 32-bit xmin of a snapshot; all older transactions had ended
      */
     public record Mark(long xmin) {}
 
     /**
-     * Waits until the engine has read all that has committed by now.
+     * Waits until the engine has read everything committed before this call.
      *
-     * @return this moment; empty when that takes too long, when there is no slot, or when a stop comes
+     * @return empty on timeout or shutdown, or if the slot does not exist
      */
     public Optional<Mark> all(Connection connection, Duration patience, Waiting waiting) throws SQLException {
         record Now(long xmin, String lsn) {}
@@ -53,8 +55,8 @@ public final class EngineRead {
     }
 
     /**
-     * As {@link #all}, for rows that a recovery may need. A slot that is created during the wait confirms the mark although no engine has
-     * read it, so the slot must confirm a second mark.
+     * Like {@link #all}, for rows that a recovery may need. A slot created during the wait starts beyond the position
+     * although no engine has read it, so the slot must confirm a second position.
      */
     public Optional<Mark> allConfirmedTwice(Connection connection, Duration patience, Waiting waiting)
             throws SQLException {
@@ -63,7 +65,7 @@ public final class EngineRead {
             return first;
         }
 
-        // Writes a commit record, so that the second mark lies after the start of a new slot.
+        // Write a commit record, so that the second position is after the start of a new slot.
         Sql.run(connection, "SELECT pg_current_xact_id()");
         return all(connection, patience, waiting).isPresent() ? first : Optional.empty();
     }

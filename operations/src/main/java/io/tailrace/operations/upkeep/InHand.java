@@ -4,14 +4,14 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What executors have read and not finished, by their own word: it is not lost, however long it takes.
+ * The rows that executors list as unfinished in their offset metadata. Upkeep never treats them as lost, however long
+ * they take.
  *
- * @param keys ordering keys; a row of such a key may be behind the one that is being run
- * @param ids of rows, with a key or without
+ * @param keys their ordering keys; other rows of these keys may be queued behind them
+ * @param ids their row ids
  */
 public record InHand(Set<String> keys, Set<UUID> ids) {
 
-    /** Nothing. */
     public static final InHand NONE = new InHand(Set.of(), Set.of());
 
     public InHand {

@@ -26,14 +26,15 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Overdue events of a subscription, sent to its executors as a lane would release them: read again from where they were captured or, if
- * that is gone, from the outbox, unless secrets were taken out of it. If that has it no more either, the row is buried: nobody can run it
- * any more, and its key must go on. The claim decides, as ever: a turn that was settled meanwhile is not run, and what stands behind
- * another row waits. Used by one thread.
+ * Finds the overdue inbox rows of a subscription and sends their events to its executors again.
+ *
+ * <p>An event is read from the raw topic, or else from the outbox unless it has secrets. If neither has it, the row
+ * becomes a dead letter. Duplicates are harmless, because the executor's claim checks revision and key order. Not
+ * thread-safe.
  */
 public final class OverdueDeliveries extends OverdueTable {
 
-    /** Null is passed over by greatest. */
+    /** {@code greatest} ignores nulls. */
     private static final String DUE = "greatest(%1$s.not_before, %1$s.created_at)";
 
     private static final String WAITS =
@@ -51,7 +52,7 @@ public final class OverdueDeliveries extends OverdueTable {
                 r.status = 'DEAD'
             """;
 
-    /** Locks some of them. One that is locked is being run, or changed: it is passed over. */
+    /** Skips locked rows, which are running or being changed. */
     private static final String SOME = " LIMIT " + Sweep.ROWS + " FOR UPDATE OF r SKIP LOCKED";
 
     private static final Map<String, HeaderName> ORIGIN = new LinkedHashMap<>();
@@ -65,7 +66,7 @@ public final class OverdueDeliveries extends OverdueTable {
         ORIGIN.put("traceparent", HeaderName.TRACEPARENT);
     }
 
-    /** Two rows of one id are two events, and nobody knows which one was meant. */
+    /** Returns nothing if several events share the id, because the right one cannot be identified. */
     private static final String READ = """
             SELECT o.*, floor(extract(epoch FROM o.occurred_at) * 1000)::bigint AS occurred_millis FROM %1$s o
             WHERE o.id = ? AND (SELECT count(*) FROM %1$s t WHERE t.id = o.id) = 1""";
@@ -123,7 +124,7 @@ public final class OverdueDeliveries extends OverdueTable {
                 rows.getBoolean(9));
     }
 
-    /** A recreated topic has another record at the offset. */
+    /** Verifies the id, because a recreated topic has another record at that offset. */
     private static Optional<StoredEvent> fromRawTopic(RecordsByOffset raw, InboxRow row) {
         Optional<String> id = Optional.of(row.id().toString());
         return raw.at(row.rawPartition(), row.rawOffset())
@@ -137,7 +138,10 @@ public final class OverdueDeliveries extends OverdueTable {
                 .flatMap(event -> event);
     }
 
-    /** The event as the engine writes it. Empty if it has secrets: a handler must not get a row from which they were removed. */
+    /**
+     * Rebuilds the event as the engine writes it. Returns empty if it has secrets, because a handler must not get a
+     * scrubbed row.
+     */
     private Optional<StoredEvent> event(ResultSet row) throws SQLException {
         Optional<StoredEvent> own = StoredEvent.of(row);
         String name = row.getString("event_name");

@@ -15,15 +15,15 @@ import java.util.PriorityQueue;
 import java.util.UUID;
 
 /**
- * Commands that should have run long ago, and dead ones of which nobody knows that their letter was written. Word of them goes through the
- * log, in transactions of a thousand on a connection that commits by itself. The rows are not changed: place, turn and attempts stay.
+ * Finds overdue commands and sends them to the router again as WAL control messages. Includes dead commands whose dead
+ * letter is unconfirmed. Sends 1,000 per transaction on an auto-commit connection, and does not change the rows.
  */
 public final class OverdueRows extends OverdueTable {
 
-    /** Null is passed over by greatest. */
+    /** {@code greatest} ignores nulls. */
     private static final String DUE = "greatest(%1$s.run_at, %1$s.not_before, %1$s.created_at)";
 
-    /** An external handler has it, or its name is paused. */
+    /** The command is leased to an external handler, or its name is paused. */
     private static final String WAITS =
             "(coalesce(%1$s.claimed_until >= clock_timestamp(), false) OR EXISTS (SELECT FROM <pause> p WHERE p.name = %1$s.hold))";
 
@@ -35,8 +35,8 @@ public final class OverdueRows extends OverdueTable {
                 date_part('epoch', r.run_at), date_part('epoch', r.created_at)""";
 
     /**
-     * Skips rows that are locked, or have changed since they were found. The function uses only these columns; the whole row would have its
-     * payload read. Index: id.
+     * Skips rows that are locked or have changed since they were found. Selects only the columns that the function
+     * uses, to avoid reading the payload. Uses the id index.
      */
     private static final String WAKE = """
             SELECT o.status, %1$s('wake', json_populate_record(NULL::%2$s, row_to_json(o)))
@@ -76,7 +76,7 @@ public final class OverdueRows extends OverdueTable {
         return woken;
     }
 
-    /** In the order in which they fell due: a command without a place gets one by being sent. */
+    /** Returns the commands in due order, because the send order assigns the places of commands that have none. */
     private List<Found> find(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
         PriorityQueue<Found> earliest = new PriorityQueue<>(DUE_ORDER.reversed());
         Sweep.over(connection, table, waiting, stretch -> {

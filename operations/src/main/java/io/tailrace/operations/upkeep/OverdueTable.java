@@ -9,14 +9,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** Which rows of a table are overdue: what commands and deliveries have in common. Immutable. */
+/** Base class for finding rows that should have run long ago, in the command table or the inbox. Immutable. */
 public abstract class OverdueTable {
 
     /**
-     * Behind a head that waits rightly, or did until a moment ago, or at which the key stops, all of its key wait rightly. What stands behind
-     * an overdue one is sent after it: the lane that would have released it is gone too; and one that has no place yet gets it by being sent. Only the head is
-     * looked at, since a lane may have very many rows. Index: that of the order guard, which ends with the place; the condition on the
-     * status is for that of a schema before version 11.
+     * A row is not overdue if the head of its key has a reason to wait, only recently fell due, or stops the key. Rows
+     * behind an overdue head are overdue too, because their lane was lost with it. Only the head is checked, because a
+     * lane may be very long.
+     *
+     * <p>Uses the partial index on key and place. The status condition matches that index as it was before schema
+     * version 11.
      */
     private static final String IS_OVERDUE = """
             (r.status = 'PENDING' AND <due r> < <limit> AND NOT <waits r>
@@ -27,7 +29,7 @@ public abstract class OverdueTable {
             OR r.status = 'DEAD' AND r.announced_at IS NULL AND coalesce(r.failed_at, r.created_at) < <limit>)
             AND (r.ordering_key IS NULL OR r.ordering_key <> ALL (?)) AND r.<id> <> ALL (?)""";
 
-    /** Stated once for a statement, so that it cannot differ between two rows. */
+    /** Evaluated once per statement, so that all rows use the same cutoff. */
     private static final String LIMIT = "(SELECT statement_timestamp() - ? * interval '1 millisecond')";
 
     private static final int LIMITS = 3;
@@ -45,13 +47,13 @@ public abstract class OverdueTable {
     private final String where;
 
     /**
-     * Where the tables differ. In SQL, with {@code %1$s} for the row.
+     * The SQL fragments that differ between the tables, with {@code %1$s} for the row alias.
      *
-     * @param id column
-     * @param key by which its rows stand in their order
-     * @param due when it was; a row cannot have been due before it was there
-     * @param waits whether it waits rightly, whatever the time; never null
-     * @param isOne condition of those that are meant, of {@code r}; its parameters are texts
+     * @param id the id column
+     * @param key the columns that identify a lane
+     * @param due the due time, never earlier than the row's creation
+     * @param waits whether the row is paused or leased; never null
+     * @param isOne a condition on {@code r} that selects the channel's rows, with text parameters
      */
     record Words(String id, String key, String due, String waits, String isOne) {
 
@@ -67,10 +69,8 @@ public abstract class OverdueTable {
     }
 
     /**
-     * Of one table.
-     *
      * @param table qualified and quoted
-     * @param of parameters of what is meant
+     * @param of the parameters of {@link Words#isOne}
      */
     OverdueTable(String table, Words words, List<String> of) {
         this.table = table;
@@ -80,7 +80,7 @@ public abstract class OverdueTable {
                 + words.in(IS_OVERDUE).replace("<table>", table).replace("<limit>", LIMIT);
     }
 
-    /** Counts the rows that are overdue by so much, except those that executors are working on. */
+    /** Counts the rows that are overdue by at least the given time, except those that executors are working on. */
     public Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
         List<Seen> seen = new ArrayList<>();
         Sweep.over(connection, table, waiting, stretch -> {
@@ -94,10 +94,10 @@ public abstract class OverdueTable {
         return seen.stream().reduce(Seen.NONE, Seen::plus);
     }
 
-    /** Sends the same rows again, and returns how many were sent. */
+    /** Dispatches the rows that {@link #count} finds, and returns how many were sent. */
     public abstract Seen wake(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException;
 
-    /** The FROM and WHERE clauses that select the overdue rows {@code r} of a stretch. */
+    /** Returns the FROM and WHERE clauses that select the overdue rows {@code r} of a page range. */
     String from(Sweep.Stretch stretch) {
         return WHERE.formatted(stretch.table(), where);
     }

@@ -32,24 +32,24 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * Whether router and executor have passed what was written for them before an instant. A record never carries a later time than that at
- * which it was written, so what stands in front of the first record of that instant or later is all there was.
+ * Checks whether the router and executors have consumed all records written before a given time. A record's timestamp
+ * is never later than its write, so all such records precede the offset that Kafka returns for that time.
  */
 final class Readers {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** For the end of transactions and their markers. */
+    /** Allows open transactions to end and their markers to be written. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** @param notes whether notes stand beside its offsets, which list what is not finished */
+    /** @param notes whether the group's offset metadata lists unfinished records */
     private record Reader(String name, String group, List<String> topics, boolean notes) {}
 
     /**
-     * How far they are.
+     * The result of a consumer lag check.
      *
-     * @param behind who has not passed it, for people; empty when all have
-     * @param inHand of what they have passed, what is not finished
+     * @param behind describes the lag, for the log; empty if all groups have caught up
+     * @param inHand the rows that were consumed but are not finished
      */
     record Passed(Optional<String> behind, InHand inHand) {
 
@@ -62,7 +62,7 @@ final class Readers {
     private final Reader router;
     private final Reader executor;
 
-    /** Who hands on commands, or the events of a subscription that have been with an executor once. */
+    /** @param x commands or a subscription; for a subscription, only the retry and redelivery topics are checked */
     Readers(TailraceConfig config, String x) {
         Topics topics = config.topicNames();
         boolean isCommands = x.equals(Topics.COMMANDS);
@@ -79,15 +79,11 @@ final class Readers {
                 true);
     }
 
-    /**
-     * Whether they have passed it.
-     *
-     * @param instantMs milliseconds since 1970
-     */
+    /** @param instantMs in epoch milliseconds */
     Passed passed(long instantMs) {
 
         try (Admin admin = Clients.admin(config.kafka())) {
-            // The router finishes all that it passes.
+            // The router has no unfinished records below its committed offset.
             Passed routed = passed(admin, router, instantMs);
             return routed.behind().isPresent() ? routed : passed(admin, executor, instantMs);
         } catch (UnknownTopicOrPartitionException missing) {
@@ -95,7 +91,10 @@ final class Readers {
         }
     }
 
-    /** Everything below what a note has read is finished, but for the keys that it lists; what it had no room for it has not read. */
+    /**
+     * Records below the read offset in the metadata are finished, except for the listed keys. Records that did not fit
+     * into the metadata count as unread.
+     */
     private Passed passed(Admin admin, Reader reader, long instantMs) {
         Map<TopicPartition, Long> wanted = wanted(admin, reader.topics(), instantMs);
         wanted.keySet()
@@ -106,7 +105,7 @@ final class Readers {
         for (Map.Entry<TopicPartition, Long> each : wanted.entrySet()) {
             OffsetAndMetadata stands = committed.get(each.getKey());
             if (stands == null) {
-                return Passed.not("the %s has not begun with %s".formatted(reader.name(), each.getKey()));
+                return Passed.not("the %s has no committed offset for %s".formatted(reader.name(), each.getKey()));
             }
             CommitNote note = reader.notes()
                     ? CommitNote.parse(stands.offset(), stands.metadata())
@@ -123,16 +122,16 @@ final class Readers {
         }
         Optional<TopicPartition> behind = gaps.isEmpty() ? Optional.empty() : firstRecord(gaps, wanted);
         if (behind.isPresent()) {
-            return Passed.not("the %s has not passed %s at offset %d"
+            return Passed.not("the %s is lagging on %s at offset %d"
                     .formatted(reader.name(), behind.get(), gaps.getOrDefault(behind.get(), 0L)));
         }
         return unfinished(listed)
                 .map(inHand -> new Passed(Optional.empty(), inHand))
-                .orElseGet(() -> Passed.not("rows that the %s has not finished cannot be read: %s"
+                .orElseGet(() -> Passed.not("cannot read the unfinished records of the %s: %s"
                         .formatted(reader.name(), listed.keySet())));
     }
 
-    /** By partition: the offset that is to be passed. */
+    /** Returns the offset that a group must have reached in each partition. */
     private static Map<TopicPartition, Long> wanted(Admin admin, List<String> topics, long instantMs) {
         List<TopicPartition> partitions = Ask.partitions(admin, topics);
         var wanted = Ask.offsets(admin, partitions, OffsetSpec.forTimestamp(instantMs));
@@ -161,11 +160,14 @@ final class Readers {
         return ids.size() == wanted ? Optional.of(new InHand(keys, Set.copyOf(ids))) : Optional.empty();
     }
 
-    /** A partition with a record in its gap: markers of transactions have offsets too, and nobody passes those of an idle topic. */
+    /**
+     * Finds a partition with an unread record before its target offset. Comparing offsets is not enough, because a
+     * group does not commit past the last transaction marker of an idle topic.
+     */
     private Optional<TopicPartition> firstRecord(Map<TopicPartition, Long> gaps, Map<TopicPartition, Long> wanted) {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
 
-        // Retention deletes markers too. What it has deleted is no record that somebody has yet to pass.
+        // Retention may have deleted the committed offset. Deleted records and markers are not lag.
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(settings)) {
             consumer.assign(gaps.keySet());

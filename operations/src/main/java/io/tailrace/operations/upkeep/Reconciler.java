@@ -11,14 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends rows again, commands or the events of a subscription, that are overdue although everybody has passed what was written before they
- * fell due: nobody seems to have them. The router drops word of a command that it holds, and what it does not drop the row itself guards:
- * at worst an executor looks at a row in vain. While somebody is behind, it is lag and no loss, and is told as such; so is what an executor
- * has begun and not finished, which keeps nobody from looking for the rest. Used by one thread.
+ * Detects lost commands or subscription events and dispatches them again. A row counts as lost if it is overdue
+ * although the engine, router and executors have caught up.
+ *
+ * <p>While a part lags, overdue rows are only reported. Rows that an executor is working on are excluded. Duplicates,
+ * as in a lane that is being drained, are harmless: the router drops a command that it already has, and the row's
+ * revision fences the rest. Not thread-safe.
  */
 final class Reconciler {
 
-    /** An engine that runs confirms within some heartbeats. */
+    /** A running engine confirms within a few heartbeats. */
     private static final Duration ENGINE_PATIENCE = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
@@ -32,7 +34,7 @@ final class Reconciler {
     private final UpkeepMetrics metrics;
     private final InstantSource clock;
 
-    /** What it told last: an edge is logged, not each pass. */
+    /** The lag found by the last pass, or empty. Only its start and end are logged. */
     private String told = "";
 
     /** @param x commands, which are sent through the WAL, or a subscription, whose events go straight to its executors */
@@ -48,7 +50,7 @@ final class Reconciler {
         this.clock = clock;
     }
 
-    /** Looks once. Without an overdue row nothing else is asked. */
+    /** Runs one pass. Kafka is queried only if rows are overdue. */
     void pass(Connection connection, Waiting waiting) throws SQLException {
         Seen seen = rows.count(connection, overdue, InHand.NONE, waiting);
         if (seen.rows() == 0) {
@@ -58,7 +60,7 @@ final class Reconciler {
         }
         Readers.Passed passed = passed(connection, waiting);
         if (!waiting.forTime(Duration.ZERO)) {
-            return; // A stop cuts a wait short, and that is no lag.
+            return; // Shutdown ended the wait; do not report that as lag.
         }
         if (passed.behind().isPresent()) {
             metrics.overdue(x, seen, true);
@@ -69,7 +71,7 @@ final class Reconciler {
         Seen lost = busy.isEmpty() ? seen : rows.count(connection, overdue, busy, waiting);
         if (lost.rows() == 0) {
             metrics.overdue(x, seen, true);
-            tell("the executor has begun with all of them and not finished them");
+            tell("the executor is still working on all overdue rows");
             return;
         }
         metrics.overdue(x, lost, false);
@@ -82,7 +84,7 @@ final class Reconciler {
         metrics.woken(woken);
         if (woken.rows() > 0) {
             LOG.warn(
-                    "Rows that were overdue are sent again: source={} of={} pending={} dead={}",
+                    "Dispatched overdue rows again: source={} of={} pending={} dead={}",
                     source,
                     x,
                     woken.pending(),
@@ -91,13 +93,13 @@ final class Reconciler {
     }
 
     /**
-     * Who is behind. A row that fell due in front of half the time had the other half to be passed on, so that clocks may differ, and one
-     * that a busy pipeline is about to run is not taken for lost.
+     * Checks for lag as of half the overdue threshold ago. The other half allows for clock skew and transit time, so
+     * that a row in a busy pipeline does not count as lost.
      */
     private Readers.Passed passed(Connection connection, Waiting waiting) throws SQLException {
         if (engine.isPresent()
                 && engine.get().all(connection, ENGINE_PATIENCE, waiting).isEmpty()) {
-            return Readers.Passed.not("the engine has not confirmed what was written");
+            return Readers.Passed.not("the engine has not confirmed the current WAL position");
         }
         return readers.passed(clock.millis() - overdue.toMillis() / 2);
     }
@@ -105,10 +107,10 @@ final class Reconciler {
     private void tell(String lag) {
         boolean isNews = lag.isEmpty() != told.isEmpty();
         if (isNews && lag.isEmpty()) {
-            LOG.info("Overdue rows are no lag any more: source={} of={}", source, x);
+            LOG.info("Lag no longer delays overdue rows: source={} of={}", source, x);
         } else if (isNews) {
             LOG.warn(
-                    "Rows are overdue because a part lags; nothing is sent again until it has caught up: source={} of={} {}",
+                    "Rows are overdue because a part lags; upkeep dispatches none until it has caught up: source={} of={} {}",
                     source,
                     x,
                     lag);

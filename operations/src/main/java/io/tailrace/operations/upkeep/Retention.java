@@ -26,10 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clears away what has had its time. In this order, so that a crash between two steps leaves something that the next pass finishes: a dead
- * command is given up in its row, then its letter goes, with word to those who take secrets out of rows; when it has been cancelled for as
- * long as any other, its row goes. Of a subscription the letter goes first. A row of the outbox, and what the inbox has of its event, stay
- * while a letter stands under its id. Used by one thread.
+ * Deletes the dead letters and finished rows of one source when their retention time has passed. Not thread-safe.
+ *
+ * <p>The steps are ordered so that the next pass can finish after a crash. A dead command is cancelled before its dead
+ * letter is removed, so that no dead row is left hidden; it is later purged like any cancelled row. A subscription's
+ * dead letter is removed first, because the replay of a cancelled inbox row would be ignored silently. Outbox and inbox
+ * rows are kept while a dead letter has their id.
  */
 final class Retention {
 
@@ -59,7 +61,6 @@ final class Retention {
         this.clock = clock;
     }
 
-    /** Clears once. */
     void pass(Connection connection, Waiting waiting) throws SQLException {
         if (!times.dead().isZero()) {
             expire(Topics.EVENTS);
@@ -67,7 +68,7 @@ final class Retention {
             for (String subscription : config.subscriptionNames()) {
                 expire(subscription);
             }
-            // Those whose letter is not there: it was lost with its topic, or a crash came before the row was given up.
+            // Also cancel dead commands that have no dead letter, for example because the topic was lost.
             long rows = DoneRows.giveUpCommands(connection, tables, times.dead(), waiting);
             if (rows > 0) {
                 LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
@@ -76,11 +77,11 @@ final class Retention {
         if (!times.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<Mark> read = new EngineRead(config.slot()).allConfirmedTwice(connection, ENGINE_PATIENCE, waiting);
             if (!waiting.forTime(Duration.ZERO)) {
-                return; // A stop cuts the wait short.
+                return; // Shutdown ended the wait.
             }
             if (read.isEmpty()) {
                 LOG.warn(
-                        "Rows that are done stay for now, the engine has not confirmed that it has read them: source={}",
+                        "Purge postponed because the engine has not confirmed the current WAL position: source={}",
                         source());
                 return;
             }
@@ -89,7 +90,7 @@ final class Retention {
                 return true;
             });
             if (deleted.isEmpty() && waiting.forTime(Duration.ZERO)) {
-                LOG.warn("Rows that are done stay for now, an operator's purge takes long: source={}", source());
+                LOG.warn("Purge postponed because an operator's purge is still running: source={}", source());
             }
         }
         DoneRows.deleteInsertTimes(connection, tables, waiting);
@@ -100,7 +101,7 @@ final class Retention {
         letters.addAll(idsOfLetters(List.of(Topics.EVENTS)));
         purge(connection, DoneRows.ofCommands(tables, Optional.empty()), times.done(), read, Set.of(), waiting);
         purge(connection, DoneRows.ofDeliveries(tables), times.inbox(), read, letters, waiting);
-        // Last: only these may have partitions, and one without the privileges ends the pass.
+        // The outbox comes last: it may be partitioned, and missing privileges on a partition end the pass.
         purge(connection, DoneRows.ofEvents(tables), times.done(), read, letters, waiting);
     }
 
@@ -119,7 +120,7 @@ final class Retention {
         }
         if (report.ending() != Replay.Ending.COMPLETE) {
             LOG.info(
-                    "Not all dead letters of {} were looked at, the next pass goes on: source={} {} {}",
+                    "Dead letter expiry of {} is incomplete and continues in the next pass: source={} {} {}",
                     x,
                     source(),
                     report.ending(),
@@ -132,11 +133,14 @@ final class Retention {
         long gone = rows.delete(connection, age, read, kept, waiting);
         metrics.purged(rows.table(), gone);
         if (gone > 0) {
-            LOG.warn("Rows that were done were deleted: source={} table={} rows={}", source(), rows.table(), gone);
+            LOG.warn("Purged finished rows: source={} table={} rows={}", source(), rows.table(), gone);
         }
     }
 
-    /** Of any source: an id that is none of ours does no harm. Nor does that of an event in which only one of several subscriptions died. */
+    /**
+     * Returns the row ids of dead letters of all sources. An id of another source or subscription at worst keeps a row
+     * longer.
+     */
     private Set<UUID> idsOfLetters(List<String> everyX) {
         Set<UUID> ids = new HashSet<>();
         for (String x : everyX) {

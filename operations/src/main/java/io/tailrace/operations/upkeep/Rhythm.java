@@ -4,18 +4,18 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 
 /**
- * When what is done.
+ * The schedule of the two upkeep jobs: checking for overdue rows, and retention.
  *
- * @param first until the first look at overdue rows
- * @param every between two looks
- * @param overdue by how much a row is when it is sent again
- * @param firstRetention until the first clearing
- * @param everyRetention between two of them
+ * @param first the delay before the first check for overdue rows
+ * @param every the interval between those checks
+ * @param overdue how long a row must be overdue before it is dispatched again
+ * @param firstRetention the delay before the first retention pass
+ * @param everyRetention the interval between retention passes
  */
 public record Rhythm(
         Duration first, Duration every, Duration overdue, Duration firstRetention, Duration everyRetention) {
 
-    /** As it is meant. */
+    /** Returns the default schedule, with the configured retention interval. */
     public static Rhythm of(TailraceConfig config) {
         return new Rhythm(
                 Duration.ofSeconds(5),

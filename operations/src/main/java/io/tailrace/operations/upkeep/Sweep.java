@@ -8,18 +8,19 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One walk over a table, leaf by leaf and from the first page to the last that it had when the walk began. A row that moves meanwhile,
- * because it was updated, may be passed over or met twice: the next walk meets it, and who takes a row looks at it again.
+ * Scans a table in ranges of heap pages, partition by partition, so that each statement stays short. Pages added during
+ * the scan are not read. A concurrently updated row may be missed until the next scan, or visited twice, so callers
+ * must recheck rows that they change.
  */
 final class Sweep {
 
-    /** What one statement reads at most: 32 MiB. */
+    /** Pages per statement: 32 MiB. */
     private static final int PAGES = 4_096;
 
-    /** What one statement takes at most. */
+    /** Rows per statement. */
     static final int ROWS = 1_000;
 
-    /** The tree of a table without partitions is empty. */
+    /** The UNION is needed because {@code pg_partition_tree} returns nothing for an unpartitioned table. */
     private static final String LEAVES = """
             SELECT format('%I.%I', n.nspname, c.relname), pg_relation_size(c.oid) / current_setting('block_size')::bigint
             FROM (SELECT t.relid FROM pg_partition_tree(?::regclass) t UNION SELECT ?::regclass) AS tree (relid)
@@ -35,18 +36,18 @@ final class Sweep {
     /** The rows of a leaf table between two ctids, both excluded. */
     record Stretch(String table, String after, String before) {}
 
-    /** One statement. */
+    /** Processes one batch of rows in a page range. */
     interface Step {
-        /** @return its last row, when it took {@link #ROWS}: there may be more in the stretch */
+        /** @return the ctid to continue after if the batch was full, or empty if the range is finished */
         Optional<String> take(Stretch stretch) throws SQLException;
     }
 
     /**
-     * Walks.
+     * Visits every page range of the table.
      *
      * @param table qualified and quoted
-     * @return whether it came to the end; otherwise a stop came
-     * @throws SQLException also when a partition may not be used; the others are done then
+     * @return false if shutdown ended the scan early
+     * @throws SQLException if a statement fails; for missing privileges, only after the other partitions were scanned
      */
     static boolean over(Connection connection, String table, Waiting waiting, Step step) throws SQLException {
         SQLException refused = null;
@@ -69,14 +70,14 @@ final class Sweep {
         return true;
     }
 
-    /** The result of a step that has found these rows. */
+    /** Returns the last ctid of a full batch, otherwise empty. */
     static <T> Optional<String> last(List<T> rows, Function<T, String> ctid) {
         return rows.size() == ROWS ? Optional.of(ctid.apply(rows.get(ROWS - 1))) : Optional.empty();
     }
 
     private static boolean over(Leaf leaf, Waiting waiting, Step step) throws SQLException {
         for (long page = 0; page < leaf.pages(); page += PAGES) {
-            // No row has the number 0.
+            // Tuple numbers start at 1.
             Optional<String> after = Optional.of("(%s,0)".formatted(page));
             while (after.isPresent()) {
                 after = step.take(new Stretch(leaf.table(), after.get(), "(%s,0)".formatted(page + PAGES)));
@@ -88,7 +89,7 @@ final class Sweep {
         return true;
     }
 
-    /** PostgreSQL checks the privileges of the table that a statement names: a new partition has none of its parent's. */
+    /** PostgreSQL checks the table that a statement names, and a partition does not inherit its parent's privileges. */
     private static SQLException refusal(Leaf leaf, SQLException error) {
         return new SQLException(
                 "%s. As its owner: GRANT SELECT, UPDATE, DELETE ON %s TO <the user of the executor>"

@@ -28,15 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The upkeep of one source: sends rows again that seem lost, and clears away what has had its time. Belongs beside every executor; of any
- * number of instances one is on duty. It has one thread and is in the way of nobody: an outage puts a pass off by a minute, what only an
- * operator can mend until its next time, and neither makes it unready. Single use; thread-safe.
+ * Runs the background jobs of one source: dispatching lost rows again, and deleting expired rows and dead letters.
+ *
+ * <p>Run one beside every executor; a database lock keeps one instance active. The jobs share one thread. A job is
+ * retried within a minute after a transient failure, and at its normal interval after any other. Failures never make
+ * the process unready. Single use; thread-safe.
  */
 public final class Upkeep implements Part {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
-    /** An outage, or a lock that another transaction has, may be over by then. */
+    /** The delay after an outage, lock conflict or timeout. */
     private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
 
     private static final Set<FailureKind> MAY_END_SOON =
@@ -54,22 +56,22 @@ public final class Upkeep implements Part {
     private final Waiting waiting = Waiting.unless(stopping);
     private final Thread thread;
 
-    // Of the thread.
+    // Accessed only by the upkeep thread.
     private final Map<Job, Long> dueNanos = new EnumMap<>(Job.class);
     private final Set<Job> failing = EnumSet.noneOf(Job.class);
 
     private volatile State state = State.NEW;
     private volatile boolean onDuty;
 
-    /** Opens nothing yet. */
+    /** Uses the default schedule. Opens no connection before {@link #start}. */
     public Upkeep(TailraceConfig config, MeterRegistry registry, InstantSource clock) {
         this(config, Rhythm.of(config), registry, clock);
     }
 
     /**
-     * With another rhythm than the usual one.
+     * Uses a custom schedule.
      *
-     * @param config with one source
+     * @param config restricted to one source
      */
     public Upkeep(TailraceConfig config, Rhythm rhythm, MeterRegistry registry, InstantSource clock) {
         this.source = config.source().name();
@@ -95,7 +97,7 @@ public final class Upkeep implements Part {
     @Override
     public synchronized void start() {
         if (state != State.NEW) {
-            throw new IllegalStateException("an upkeep is started once; make another one");
+            throw new IllegalStateException("Upkeep can be started only once; create a new instance");
         }
         state = State.READY;
         thread.start();
@@ -118,7 +120,7 @@ public final class Upkeep implements Part {
         }
         try {
             thread.join(LEAVE.toMillis());
-            // It waits for a server: what it was at is done anew by the next pass, of whomever.
+            // The thread may be blocked on a server. The next pass of any instance repeats its work.
             thread.interrupt();
             thread.join(LEAVE.toMillis());
         } catch (InterruptedException e) {
@@ -159,23 +161,23 @@ public final class Upkeep implements Part {
             Optional<Connection> session = duty.take();
             if (session.isPresent()) {
                 if (!onDuty) {
-                    LOG.info("On duty for the upkeep: source={}", source);
+                    LOG.info("Acquired the upkeep lock; this instance now runs upkeep: source={}", source);
                 }
                 onDuty = true;
                 pass(job, session.get());
                 metrics.took(job, Duration.ofNanos(System.nanoTime() - begun));
             } else {
                 offDuty();
-                // Whoever has it may be gone the next minute, and the rarer job must not wait for its whole turn then.
+                // The lock holder may stop at any time, so retry the rarer job at the shorter interval too.
                 again = shorter(again, rhythm.every());
             }
             if (failing.remove(job)) {
-                LOG.info("Upkeep goes on: source={} job={}", source, job.text());
+                LOG.info("Upkeep job recovered: source={} job={}", source, job.text());
             }
         } catch (SQLException | KafkaException | OperationFailed outage) {
             again = failed(job, again, outage);
         } catch (RuntimeException bug) {
-            LOG.error("Bug in the upkeep, it begins anew: source={} job={}", source, job.text(), bug);
+            LOG.error("Unexpected error in upkeep job; it will be retried: source={} job={}", source, job.text(), bug);
             again = failed(job, again, bug);
         }
         dueNanos.put(job, System.nanoTime() + again.toNanos());
@@ -199,14 +201,14 @@ public final class Upkeep implements Part {
 
     private Duration failed(Job job, Duration again, Exception why) {
         metrics.failed(job);
-        // What the reconciler saw stays true when a clean-up fails, as long as no other instance can be on duty.
+        // After a retention failure the overdue gauges stay valid, as long as this instance holds the lock.
         if (job == Job.RECONCILE || !duty.isHeld()) {
             duty.close();
             offDuty();
         }
         if (failing.add(job) && stopping.getCount() > 0) {
             LOG.warn(
-                    "Upkeep is put off, it is tried until it works: source={} job={} {}",
+                    "Upkeep job failed and will be retried: source={} job={} {}",
                     source,
                     job.text(),
                     describe(why) + KafkaErrors.advice(why));
@@ -221,7 +223,10 @@ public final class Upkeep implements Part {
         return isOldSchema ? "the schema is too old, run tailrace db migrate: " + why : why.toString();
     }
 
-    /** A whole clean-up each minute does not give a missing privilege. */
+    /**
+     * Retries early only after transient failures. Repeating a full scan every minute would not fix a missing
+     * privilege.
+     */
     static Duration afterFailure(Duration usual, Exception why) {
         return Failures.kindOf(why).filter(MAY_END_SOON::contains).isPresent() ? shorter(usual, AFTER_FAILURE) : usual;
     }

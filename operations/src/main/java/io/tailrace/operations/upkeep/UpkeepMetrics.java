@@ -15,13 +15,15 @@ import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of the upkeep, each with {@code source}. What an instance that is not on duty cannot know is NaN. Thread-safe. */
+/**
+ * The metrics of the upkeep jobs, tagged with {@code source}. The overdue and lag gauges are NaN on an instance that
+ * does not hold the upkeep lock. Thread-safe.
+ */
 public final class UpkeepMetrics {
 
-    /** What every name begins with. */
     public static final String PREFIX = "tailrace.upkeep.";
 
-    /** What is done from time to time. */
+    /** The periodic jobs of upkeep. */
     enum Job {
         RECONCILE,
         RETENTION;
@@ -36,17 +38,11 @@ public final class UpkeepMetrics {
     private final Counter woken;
     private final Counter announced;
 
-    /** By whose rows they are. Empty as long as nobody has looked. */
+    /** The latest result by channel; empty before the first check. */
     private final Map<String, Looked> looked = new ConcurrentHashMap<>();
 
     private record Looked(Seen seen, boolean isLag) {}
 
-    /**
-     * Registers them.
-     *
-     * @param everyX whose letters it clears away
-     * @param onDuty asked when the meter is read
-     */
     UpkeepMetrics(MeterRegistry registry, String source, List<String> everyX, BooleanSupplier onDuty) {
         this.registry = registry;
         this.own = Tags.of("source", source);
@@ -75,12 +71,10 @@ public final class UpkeepMetrics {
         return looked.isEmpty() ? Double.NaN : looked.values().stream().anyMatch(Looked::isLag) ? 1 : 0;
     }
 
-    /** What a look at the overdue rows of {@code x} saw. */
     void overdue(String x, Seen seen, boolean lag) {
         looked.put(x, new Looked(seen, lag));
     }
 
-    /** Word of these rows was sent. */
     void woken(Seen rows) {
         woken.increment(rows.pending());
         announced.increment(rows.dead());
@@ -102,7 +96,7 @@ public final class UpkeepMetrics {
         timer(job).record(time);
     }
 
-    /** What another instance sees now. */
+    /** Resets the gauges to NaN, because another instance may report them now. */
     void offDuty() {
         looked.clear();
     }

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** How whoever sweeps waits. */
+/** A sleep that ends early on shutdown. */
 @FunctionalInterface
 public interface Waiting {
 
-    /** After each statement. */
+    /** The delay after each statement of a table scan, which limits the load on the database. */
     Duration BREATH = Duration.ofMillis(10);
 
-    /** @return whether to go on; false when a stop came */
+    /** @return true to continue, false on shutdown */
     boolean forTime(Duration time);
 
-    /** Until a latch is counted down, which means to stop. */
+    /** Returns an instance that treats the latch reaching zero, or an interrupt, as shutdown. */
     static Waiting unless(CountDownLatch stopping) {
         return time -> {
             try {

@@ -62,7 +62,7 @@ class CommandsTest {
     }
 
     @Test
-    void countedListedAndShown() {
+    void countsListsAndFindsCommands() {
         assertThat(commands.count(Optional.empty()))
                 .isEqualTo(Map.of(Status.PENDING, 2L, Status.COMPLETED, 0L, Status.DEAD, 1L, Status.CANCELLED, 0L));
         assertThat(commands.count(Optional.of("billing.*")).get(Status.PENDING)).isEqualTo(1);
@@ -84,7 +84,7 @@ class CommandsTest {
     }
 
     @Test
-    void anUnderscoreInANameIsNoWildcard() {
+    void underscoreInNameIsNotAWildcard() {
         assertThat(commands.count(Optional.of("billing.chargeXcard")).get(Status.PENDING))
                 .isZero();
         assertThat(commands.count(Optional.of("billing.charge_card")).get(Status.PENDING))
@@ -92,7 +92,7 @@ class CommandsTest {
     }
 
     @Test
-    void theFunctionsOfTheSchemaDecideAndTheirAnswerIsHandedOn() throws Exception {
+    void actionsReturnTheResultOfTheSqlFunction() throws Exception {
         assertThat(commands.requeue(PENDING)).isEqualTo(Answer.NOT_DEAD);
         assertThat(commands.cancel(DEAD)).isEqualTo(Answer.NOT_PENDING);
         assertThat(commands.cancel(UNKNOWN)).isEqualTo(Answer.NOT_FOUND);
@@ -115,9 +115,9 @@ class CommandsTest {
     }
 
     @Test
-    void pendingOnesAreCountedByWhatTheyWaitFor() throws Exception {
+    void splitsPendingCountIntoDueScheduledAndBlocked() throws Exception {
         stack.execute(
-                // PENDING is due; before it in its key one waits for its next attempt, behind which another one stands.
+                // PENDING is due. In key k1, one row waits for a retry and blocks two others.
                 "UPDATE tailrace.internal_command SET ordering_key = 'k9' WHERE id = '" + PENDING + "'",
                 "INSERT INTO tailrace.internal_command (command_name, ordering_key, place, not_before)"
                         + " VALUES ('mail', 'k1', 7, now() + interval '1 hour'), ('mail', 'k1', 8, NULL), ('mail', 'k1', NULL, NULL)",
@@ -128,7 +128,7 @@ class CommandsTest {
     }
 
     @Test
-    void aDryRunTellsWhatWouldBeAnsweredAndNobodyHearsOfIt() throws Exception {
+    void dryRunReturnsResultsWithoutChangingRows() throws Exception {
         Commands dry = Commands.dryRun(config.source());
         String before = rows();
         assertThat(dry.cancel(PENDING)).isEqualTo(Answer.OK);
@@ -151,7 +151,7 @@ class CommandsTest {
     }
 
     @Test
-    void whatIsDoneIsPurgedByNameAndAge() throws Exception {
+    void purgesFinishedCommandsByNameAndAge() throws Exception {
         stack.execute("INSERT INTO tailrace.internal_command (command_name, status, completed_at, run_at)"
                 + " SELECT name, 'COMPLETED', now() - age, now() - age FROM (VALUES ('a.x', interval '3 hours'), ('a.x', interval '1 hour'),"
                 + " ('a.y', interval '3 hours'), ('b', interval '3 hours')) AS v (name, age)");
@@ -169,7 +169,7 @@ class CommandsTest {
     }
 
     @Test
-    void aDeadLetterOfACommandIsReplayedByRequeueingItsRowOnce() {
+    void replayRequeuesDeadCommandOnce() {
         ParkedRows parked = new ParkedRows(config);
         parked.park(Topics.COMMANDS, DEAD.toString(), "k2", "inline", "{}");
         DeadLetters deadLetters = new DeadLetters(config);
@@ -184,12 +184,12 @@ class CommandsTest {
                         .replay(Topics.COMMANDS, Selection.ofRows(java.util.Set.of(DEAD.toString())), order)
                         .count(Outcome.ALREADY_REQUEUED))
                 .isEqualTo(1);
-        // The tombstone is the router's to write, in the transaction that puts the row on its lane.
+        // The router writes the tombstone, in the transaction that adds the row to its lane.
         assertThat(deadLetters.list(Topics.COMMANDS, Selection.ALL)).hasSize(1);
     }
 
     @Test
-    void statusTellsWhatItSeesAndNamesWhatItCannotReach() {
+    void statusIsPartialWhenDatabaseIsUnreachable() {
         ParkedRows parked = new ParkedRows(config);
         parked.parkEvents(3, 1);
         io.tailrace.operations.status.Status.Report seen =

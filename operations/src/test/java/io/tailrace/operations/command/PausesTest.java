@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class PausesTest {
 
     @Test
-    void namesArePausedListedAndResumed(Stack stack) throws Exception {
+    void pausesListsAndResumesNames(Stack stack) throws Exception {
         Pauses pauses = new Pauses(Tables.on(stack).config.source());
         assertThat(pauses.list()).isEmpty();
 
@@ -38,7 +38,7 @@ class PausesTest {
                             assertThat(mail.note()).contains("smtp is unavailable");
                         });
 
-        // Over the breaker's word: no probe resumes it then.
+        // An operator's pause replaces the circuit breaker's, so a probe cannot resume the name.
         assertThat(pauses.pause("mail", "ops", "")).isTrue();
         assertThat(pauses.list().get(1).kind()).isEqualTo(HoldKind.PAUSED);
 
@@ -47,9 +47,9 @@ class PausesTest {
         assertThat(pauses.list()).hasSize(1);
     }
 
-    /** What is said of a subscription is said of no other, nor of commands. */
+    /** A subscription's pauses affect neither other subscriptions nor commands. */
     @Test
-    void eventsOfASubscriptionArePausedByNameOrAllTogether(Stack stack) throws Exception {
+    void pausesSubscriptionByEventNameOrWildcard(Stack stack) throws Exception {
         SourceConfig source = Tables.on(stack).config.source();
         Pauses billing = Pauses.ofEvents(source, "billing");
         assertThat(billing.pause("sales.order", "ops", "the bank moves")).isTrue();

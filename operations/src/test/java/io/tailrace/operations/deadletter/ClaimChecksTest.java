@@ -26,7 +26,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A letter without its payload is a claim on the row's. */
+/** Tests the replay of dead letters whose payload was omitted. */
 @RealParts
 class ClaimChecksTest {
 
@@ -51,7 +51,7 @@ class ClaimChecksTest {
     }
 
     @Test
-    void whatDoesNotFitYetSaysWhatToRaiseAndThenGoesOutOnceWithThePayloadOfItsRow() throws Exception {
+    void oversizedEventIsReplayedOnceAfterLimitsAreRaised() throws Exception {
         row(1, "payload", "('{ \"n\" :  ' || repeat('7', %d) || '}')::json".formatted(LARGE));
         row(2, "payload_binary", "'\\x00ff'");
         parked.parkTooLarge(id(1), false);
@@ -65,7 +65,7 @@ class ClaimChecksTest {
 
         TailraceConfig raised = raised(4 << 20);
         assertThat(text(deadLetters(raised).replay(Topics.EVENTS, Selection.ALL, DRY), 1))
-                .as("its topics do not take it yet")
+                .as("topic limits are not raised yet")
                 .startsWith("still-too-large: ")
                 .contains("kafka-configs.sh")
                 .contains(config.topicNames().retry(Topics.EVENTS))
@@ -82,7 +82,7 @@ class ClaimChecksTest {
         assertThat(deadLetters(raised)
                         .replay(Topics.EVENTS, Selection.ALL, ORDER)
                         .rows())
-                .as("a second one finds nothing")
+                .as("a second replay finds nothing")
                 .isEmpty();
         assertThat(retried())
                 .hasSize(2)
@@ -102,7 +102,7 @@ class ClaimChecksTest {
     }
 
     @Test
-    void whatTheTableCannotGiveStaysADeadLetterWithTheReason() throws Exception {
+    void keepsDeadLetterAndReportsWhyPayloadIsUnavailable() throws Exception {
         row(2, "payload", "'1'");
         row(2, "payload", "'2'");
         row(3, "payload", "'3'");
@@ -118,7 +118,7 @@ class ClaimChecksTest {
     }
 
     @Test
-    void aRowThatHasGrownSinceTheLookIsNotTakenAndCountsInMemoryWithItsPayload() throws Exception {
+    void rechecksPayloadSizeWhenRowGrowsAfterLookup() throws Exception {
         row(1, "payload", "'1'");
         parked.parkTooLarge(id(1), false);
         List<DeadLetter> letters = deadLetters(config).list(Topics.EVENTS, Selection.ALL);
@@ -126,7 +126,7 @@ class ClaimChecksTest {
         ClaimChecks checks = new ClaimChecks(config);
         checks.look(letters);
         assertThat(checks.redeemed(letter)).isPresent();
-        // A text that the column takes and no JSON function of PostgreSQL reads.
+        // The column accepts this JSON, but PostgreSQL's JSON functions reject it.
         stack.execute("UPDATE tailrace.outbox SET headers = '{\"token\": \"t-0818\\u0000\"}'");
         assertThat(checks.redeemed(letter)).isPresent();
         stack.execute("UPDATE tailrace.outbox SET payload = to_json(repeat('x', %d))".formatted(LARGE));
@@ -136,7 +136,7 @@ class ClaimChecksTest {
     }
 
     @Test
-    void aDatabaseThatIsDownHoldsUpOnlyWhatNeedsIt() {
+    void databaseOutageAffectsOnlyOmittedPayloads() {
         parked.parkTooLarge(id(1), false);
         parked.parkEvents(2, 1);
         SourceConfig source = config.source();
@@ -156,16 +156,16 @@ class ClaimChecksTest {
     }
 
     @Test
-    void aLetterOfARowWithSecretsIsReplayedFromTheRowOrFromTheRawTopicBitForBit() throws Exception {
+    void restoresSecretsExactlyFromOutboxOrRawTopic() throws Exception {
         String json = "{ \"card\" :  \"4711\",\"n\":1e2 }";
         stack.execute(
                 "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, headers) VALUES ('%s', 'sales.order-placed', 'k', '%s', '%s')"
                         .formatted(id(1), json, "{\"token\":\"t-0815\"}"));
         parked.parkReference(id(1), "omitted", 0, 0);
-        // Written as a message, or cleaned up: only the raw topic has it still.
+        // Emitted as a WAL message, or purged: only the raw topic has this event.
         parked.capture(id(2), json, "t-0816");
         parked.parkReference(id(2), "omitted", 0, 0);
-        // Its secret is in a header alone.
+        // This event has a secret header and no payload.
         stack.execute(
                 "INSERT INTO tailrace.outbox (id, event_name, ordering_key, headers) VALUES ('%s', 'sales.order-placed', 'k', '%s')"
                         .formatted(id(3), "{\"token\":\"t-0817\"}"));
@@ -191,7 +191,7 @@ class ClaimChecksTest {
     }
 
     @Test
-    void aRowGivesItsPayloadToNoLetterOfAnotherNameKeyOrTenant() throws Exception {
+    void ignoresRowWithDifferentNameKeyOrTenant() throws Exception {
         String insert = "INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload)"
                 + " VALUES ('%s', '%s', '%s', %s, '{\"card\": \"4711\"}')";
         stack.execute(insert.formatted(id(1), "sales.order-paid", "k", "NULL"));

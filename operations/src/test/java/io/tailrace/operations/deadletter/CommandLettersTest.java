@@ -29,7 +29,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Each row of the table stands differently, and has a letter. */
+/** Tests replaying and discarding a command's dead letter for each status of its row. */
 @RealParts
 class CommandLettersTest {
 
@@ -65,12 +65,12 @@ class CommandLettersTest {
     }
 
     @Test
-    void aDryRunLooksAtTheRowsAndTellsWhatTheReplayThenDoes() throws Exception {
+    void dryRunPredictsReplayOutcomes() throws Exception {
         row(DEAD, "DEAD", null);
         row(TAKEN, "DEAD", null);
         row(FOLLOWED, "DEAD", "nightly");
         row(id(9), "PENDING", "nightly");
-        // The payload is in the row: that the letter has none does not matter.
+        // An omitted payload does not matter, because the row has it.
         parked.park(Topics.COMMANDS, DEAD, "k", "omitted", "");
         parked.park(Topics.COMMANDS, TAKEN, "k", "inline", "{}");
         parked.park(Topics.COMMANDS, FOLLOWED, "k", "inline", "{}");
@@ -86,7 +86,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void newerCommandsOfTheKeyThatWereDoneAreCountedAndAStrictReplayStaysAway() throws Exception {
+    void strictReplayRefusesCommandWithNewerCompletedRows() throws Exception {
         row(DEAD, "DEAD", null);
         row(TAKEN, "DEAD", null);
         keyed(DEAD, "k", "place = 50, failed_at = now() - interval '1 hour'");
@@ -127,7 +127,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void whatCanNotRunAnyMoreIsClearedAndAPendingRowKeepsItsLetter() throws Exception {
+    void replayClearsLettersOfFinishedRowsButNotOfPendingRows() throws Exception {
         row(COMPLETED, "COMPLETED", null);
         row(CANCELLED, "CANCELLED", null);
         row(PENDING, "PENDING", null);
@@ -168,7 +168,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void whatChangedBeforeTheOthersWereFencedIsSeenAndTheLetterStays() throws Exception {
+    void keepsLetterWhenRowBecomesPendingBeforeFencing() throws Exception {
         parked.park(Topics.COMMANDS, GONE, "k", "inline", "{}");
         CommandLetters racing = new CommandLetters(config, ORDER, rows -> {
             insertPending(GONE);
@@ -180,7 +180,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void aMalformedRowIsRefusedUnlessNothingIsLeftOfIt() throws Exception {
+    void malformedCommandIsRefusedIfDeadAndClearedIfCancelled() throws Exception {
         row(DEAD, "DEAD", null);
         row(CANCELLED, "CANCELLED", null);
         parked.parkMalformed(Topics.COMMANDS, DEAD, "handler");
@@ -196,7 +196,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void aDeadCommandThatIsDiscardedIsCancelledAndAPendingOneKeepsItsLetter() throws Exception {
+    void discardCancelsDeadCommandAndKeepsLetterOfPendingCommand() throws Exception {
         row(DEAD, "DEAD", null);
         row(TAKEN, "DEAD", null);
         row(PENDING, "PENDING", null);
@@ -231,7 +231,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void whoAskedForARequeueIsNoted() throws Exception {
+    void replayWritesAuditRecord() throws Exception {
         row(DEAD, "DEAD", null);
         row(PENDING, "PENDING", null);
         parked.park(Topics.COMMANDS, DEAD, "k", "inline", "{}");
@@ -246,7 +246,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void whatWasDoneBeforeAFailureIsReported() throws Exception {
+    void reportsRowsProcessedBeforeFailure() throws Exception {
         row(DEAD, "DEAD", null);
         parked.park(Topics.COMMANDS, DEAD, "k", "inline", "{}");
         parked.park(Topics.COMMANDS, GONE, "k", "inline", "{}");
@@ -266,13 +266,13 @@ class CommandLettersTest {
     }
 
     @Test
-    void aFencedReplayThatReachedNothingIsNotDone() {
+    void emptyFencedReportIsNotDone() {
         assertThat(new Report(ORDER, List.of(), 0, Ending.FENCED).isDone()).isFalse();
         assertThat(new Report(ORDER, List.of(), 0, Ending.COMPLETE).isDone()).isTrue();
     }
 
     @Test
-    void anOrderThatTheRouterDidNotKnowIsNoRow() throws Exception {
+    void malformedControlRecordCanBeDiscardedButNotReplayed() throws Exception {
         String order = "shop.raw.commands-0@7";
         parked.parkMalformed(Topics.COMMANDS, order, "control");
         assertThat(texts(replay(ORDER)))
@@ -286,7 +286,7 @@ class CommandLettersTest {
     }
 
     @Test
-    void aLetterOfAnotherDatabaseIsLeftAlone() throws Exception {
+    void keepsLetterOfAnotherDatabase() throws Exception {
         TailraceConfig elsewhere =
                 ParkedRows.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "elsewhere");
         new ParkedRows(elsewhere).park(Topics.COMMANDS, GONE, "k", "inline", "{}");
@@ -302,7 +302,10 @@ class CommandLettersTest {
         }
     }
 
-    /** No record, no transactional id, no change of a row, and no lock: xmax would show it. */
+    /**
+     * Asserts that a dry run writes no record, registers no transactional id, and neither changes nor locks (xmax) a
+     * row.
+     */
     private Report dryRunThatWritesNothing() throws Exception {
         Map<TopicPartition, Long> ends = ends();
         String rows = rows();

@@ -59,7 +59,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aSelectionTakesWhatFitsAllThatIsSaid() {
+    void filterRequiresAllCriteriaToMatch() {
         parked.parkEvents(20, 4);
         assertThat(deadLetters.list(Topics.EVENTS, Selection.ALL)).hasSize(20);
         assertThat(ids(select(Set.of("row-3", "row-7", "row-9"), "no-route", "sales.*", "key-3", 10)))
@@ -77,7 +77,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void pagesHoldNoPayloadAndGoOnBehindALetterThatHasGone() {
+    void pagesOmitPayloadsAndCursorSurvivesRemovedLetter() {
         parked.parkEvents(7, 2);
         List<String> inOrder = ids(deadLetters.list(Topics.EVENTS, Selection.ALL));
         DeadLetters.Page first = deadLetters.page(Topics.EVENTS, Selection.ALL, Optional.empty(), 3);
@@ -102,7 +102,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aReplayWritesEachRowOnceInTheOrderOfItsKeyAndLeavesNothing() {
+    void replayWritesEachRowOnceInKeyOrderAndRemovesLetters() {
         parked.parkEvents(100, 1);
         Report report = deadLetters.replay(Topics.EVENTS, Selection.ALL, ORDER, 7);
         assertThat(report.count(Outcome.REPLAYED)).isEqualTo(100);
@@ -115,7 +115,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aReplayedRowKeepsItsTrailAndBeginsAFullNewBudget() {
+    void replayKeepsErrorHeadersAndResetsAttempts() {
         parked.park(Topics.EVENTS, "row-1", null, "null", "");
         deadLetters.replay(Topics.EVENTS, Selection.ALL, ORDER);
         ConsumerRecord<byte[], byte[]> replay = retried().get(0);
@@ -136,7 +136,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aRowWithoutItsPayloadStaysADeadLetter() {
+    void replayKeepsLetterWhosePayloadIsUnavailable() {
         parked.park(Topics.EVENTS, "row-1", "k", "omitted", "");
         Report report = deadLetters.replay(Topics.EVENTS, Selection.ALL, ORDER);
         assertThat(report.count(Outcome.PAYLOAD_OMITTED)).isEqualTo(1);
@@ -145,7 +145,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aRowTheEngineCouldNotReadWouldComeBackAlteredAndStaysADeadLetter() {
+    void replayRefusesRowMalformedAtCapture() {
         parked.parkMalformed(Topics.EVENTS, "row-1", "capture");
         parked.parkMalformed(Topics.EVENTS, "row-2", "decide");
         Report dry = deadLetters.replay(Topics.EVENTS, Selection.ALL, new Order("dry", "somebody", true));
@@ -162,7 +162,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aDiscardedRowIsTakenAwayAndWhoDidItIsKept() {
+    void discardRemovesLetterAndWritesAuditRecord() {
         parked.parkEvents(3, 1);
         Order dry = new Order("dry", "somebody", true);
         assertThat(deadLetters.discard(Topics.EVENTS, Set.of("row-1"), dry).rows())
@@ -180,7 +180,7 @@ class DeadLettersTest {
         assertThat(retried()).singleElement().satisfies(word -> {
             assertThat(TopicReader.text(word.key())).isEqualTo("key-0");
             assertThat(TopicReader.headers(word))
-                    .as("if its key stops there, it goes on")
+                    .as("the router is asked to unblock the key")
                     .containsEntry("tailrace-kind", "control")
                     .containsEntry("tailrace-control", "discard")
                     .containsEntry("tailrace-turn", "0")
@@ -194,7 +194,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void aDryRunWritesNothingAtAll() throws Exception {
+    void dryRunWritesNothing() throws Exception {
         parked.parkEvents(10, 2);
         Order dry = new Order("dry", "somebody", true);
         assertThat(deadLetters.replay(Topics.EVENTS, Selection.ALL, dry).count(Outcome.WOULD_REPLAY))
@@ -211,7 +211,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void killedHalfWayAndRunAgainDeliversEachRowOnce() {
+    void replayRepeatedAfterKillDeliversEachRowOnce() {
         parked.parkEvents(1000, 10);
         try (ChildJvm operator = ChildJvm.of(ReplayingOperator.class)
                 .arguments(stack.namespace(), stack.bootstrapServers(), "3")
@@ -227,7 +227,7 @@ class DeadLettersTest {
 
     @Test
     @Tag("ci")
-    void aSecondOperatorEndsTheFirstWhoSaysSoAndNothingIsDoubled() {
+    void secondOperatorFencesFirstWithoutDuplicates() {
         parked.parkEvents(1000, 10);
         CompletableFuture<Report> first =
                 CompletableFuture.supplyAsync(() -> deadLetters.replay(Topics.EVENTS, Selection.ALL, ORDER, 3));
@@ -242,7 +242,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void anOpenBatchOfAnOperatorWhoStoppedIsAbortedBeforeTheLiveSetIsRead() {
+    void abortsOpenTransactionOfStalledOperatorBeforeReading() {
         parked.parkEvents(10, 2);
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         settings.put("transactional.id", config.namespace().replayTransactionalId(Topics.EVENTS));
@@ -261,7 +261,7 @@ class DeadLettersTest {
     }
 
     private void assertEachRowOnceInOrder(int count) {
-        // A commit is answered before its markers are in every partition, and readers wait for these.
+        // A commit returns before its markers reach every partition, and consumers wait for the markers.
         stack.reader().awaitCount(count, SOON, config.topicNames().retry(Topics.EVENTS));
         List<ConsumerRecord<byte[], byte[]>> retried = retried();
         assertThat(retried.stream().map(record -> TopicReader.header(record, "ce_id")))

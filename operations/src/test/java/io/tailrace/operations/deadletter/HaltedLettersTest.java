@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Letters at whose rows a key stops, when no router is there that could tell, and of databases that are not there. */
+/** Tests actions on dead letters that stop their key, without router state or with an unknown source. */
 @RealParts
 class HaltedLettersTest {
 
@@ -52,7 +52,7 @@ class HaltedLettersTest {
     }
 
     @Test
-    void anOperatorLetsAKeyGoOnAtWhatTheTableSays() throws Exception {
+    void skipUnblocksKeyThatTableMarksAsStopped() throws Exception {
         ParkedRows parked = new ParkedRows(config);
         deadDelivery(1, true);
         tables.waitingDelivery(BILLING, 2, "k", 2, "NULL", 2);
@@ -77,9 +77,8 @@ class HaltedLettersTest {
         assertThat(tables.column(11, "halts")).isEqualTo("f");
     }
 
-    /** The end of its time is no reason to let newer rows pass it. */
     @Test
-    void ageLetsNoKeyGoOnWhetherTheTableStopsItOrNobodyKnows() throws Exception {
+    void expiryKeepsLettersThatStopOrMayStopTheirKey() throws Exception {
         ParkedRows parked = new ParkedRows(config);
         deadDelivery(1, true);
         deadDelivery(2, false);
@@ -91,7 +90,7 @@ class HaltedLettersTest {
         for (int n : List.of(11, 12)) {
             parked.parkLongAgo(Topics.COMMANDS, id(n), "k", OLD);
         }
-        // Of an event the router alone knows.
+        // For events, only the router's state shows whether a key is stopped.
         parked.parkLongAgo(Topics.EVENTS, id(21), "k", OLD);
         parked.parkLongAgo(Topics.EVENTS, id(22), null, OLD);
 
@@ -110,7 +109,7 @@ class HaltedLettersTest {
     }
 
     @Test
-    void aLetterOfADatabaseThatIsNotConfiguredStaysAndNobodyIsToldThatItsKeyGoesOn() throws Exception {
+    void skipAndDiscardIgnoreLetterOfUnconfiguredSource() throws Exception {
         ParkedRows elsewhere = new ParkedRows(elsewhere());
         elsewhere.park(BILLING, id(1), "k", "inline", "{}");
         String foreign = "not-found: source %s is not one of the configuration's"
@@ -121,7 +120,7 @@ class HaltedLettersTest {
         }
         assertThat(letters.discard(BILLING, Selection.ofRows(Set.of(id(1))).ofSources(Set.of(config.ceSource())), ORDER)
                         .rows())
-                .as("not asked for")
+                .as("excluded by the source filter")
                 .isEmpty();
         assertThat(letters.list(BILLING, Selection.ALL)).hasSize(1);
         assertThat(stack.reader().read(config.topicNames().retry(BILLING))).isEmpty();
@@ -129,7 +128,7 @@ class HaltedLettersTest {
     }
 
     @Test
-    void theRowOfADatabaseThatWasCalledOtherwiseOnceIsFoundInTheOneThereIs() throws Exception {
+    void findsRowsOfRenamedDatabaseInTheOnlySource() throws Exception {
         ParkedRows before = new ParkedRows(elsewhere());
         for (int n : List.of(1, 2)) {
             deadDelivery(n, true);

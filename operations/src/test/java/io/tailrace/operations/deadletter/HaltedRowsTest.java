@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What upkeep and operators make of dead rows at which their keys stop. */
+/** Tests how upkeep and cancellation treat dead rows that stop their key. */
 @RealParts
 class HaltedRowsTest {
 
@@ -25,7 +25,7 @@ class HaltedRowsTest {
     private static final Waiting WAITING = Waiting.unless(new CountDownLatch(1));
 
     @Test
-    void whatStandsBehindOneIsNotMissedAndOneIsNotGivenUpForItsAge(Stack stack) throws Exception {
+    void rowsOfStoppedKeyAreNeitherOverdueNorExpired(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         dead(tables, 0x11, "stops", true);
         dead(tables, 0x12, "goes-on", false);
@@ -46,7 +46,7 @@ class HaltedRowsTest {
             assertThat(new OverdueRows(tables.config.source().tables())
                             .count(connection, OVERDUE, InHand.NONE, WAITING)
                             .pending())
-                    .as("that of the key that goes on")
+                    .as("only the row whose key is not stopped")
                     .isEqualTo(1);
             assertThat(new OverdueDeliveries(tables.config, "billing")
                             .count(connection, OVERDUE, InHand.NONE, WAITING)
@@ -65,14 +65,14 @@ class HaltedRowsTest {
                 .isEqualTo(1);
     }
 
-    /** The router has to hear of it: its lane stands. */
+    /** Without the control message the lane would stay stopped. */
     @Test
-    void whoGivesOneUpTellsTheRouterInTheSameTransaction(Stack stack) throws Exception {
+    void cancellingDeadCommandNotifiesRouter(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         stack.execute("SELECT pg_create_logical_replication_slot('watch_" + stack.namespace() + "', 'test_decoding')");
         dead(tables, 0x11, "stops", true);
         assertThat(new Commands(tables.config.source()).giveUp(UUID.fromString(Tables.id(0x11)), false))
-                .as("its age lets no key go on")
+                .as("expiry does not unblock a key")
                 .isEqualTo(Commands.Answer.RUNNING);
         assertThat(new Commands(tables.config.source()).giveUp(UUID.fromString(Tables.id(0x11)), true))
                 .isEqualTo(Commands.Answer.OK);

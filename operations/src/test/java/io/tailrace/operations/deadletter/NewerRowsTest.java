@@ -40,14 +40,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a replay says of newer rows, on topics as engine and router leave them. */
+/** Tests counting newer events and finding stopped keys, using a prepared raw topic and changelog. */
 @RealParts
 class NewerRowsTest {
 
     private static final Order DRY = new Order("dry", "somebody", true);
     private static final Order STRICT = new Order("strict", "somebody", false, true);
 
-    /** By offset in the raw topic. Dead are rows 0 and 2 of k, and row 5 of j. */
+    /** The key at each raw offset. Rows 0, 2 and 5 are dead letters. */
     private static final List<String> KEYS = List.of("k", "j", "k", "k", "k", "j", "z", "k", "k", "j");
 
     @SuppressWarnings("NullAway.Init") // by beforeEach
@@ -85,8 +85,8 @@ class NewerRowsTest {
     }
 
     @Test
-    void whatTheRouterHasPassedAndIsNeitherDeadNorWaitingWasDelivered() throws Exception {
-        assertThat(newer()).as("nothing was passed").isEqualTo(Map.of("row-0", "0", "row-2", "0", "row-5", "0"));
+    void countsConsumedEventsThatAreNeitherDeadNorWaiting() throws Exception {
+        assertThat(newer()).as("nothing consumed").isEqualTo(Map.of("row-0", "0", "row-2", "0", "row-5", "0"));
         passed(8);
         assertThat(newer()).as("3, 4 and 7 of k").isEqualTo(Map.of("row-0", "3", "row-2", "3", "row-5", "0"));
         passed(10);
@@ -100,12 +100,12 @@ class NewerRowsTest {
         waiting("k", 4, new byte[1]);
         waiting("k", 4, null);
         assertThat(newer())
-                .as("7 and 8 wait, 4 does no more")
+                .as("7 and 8 are waiting, 4 has left the lane")
                 .isEqualTo(Map.of("row-0", "2", "row-2", "2", "row-5", "1"));
     }
 
     @Test
-    void ofTwoLettersWithOneIdOneIsSkippedAndALongKeyIsSeenToStop() throws Exception {
+    void detectsStoppedLongKeyAndSkipsOneOfTwoLettersWithSameId() throws Exception {
         admin.createTopics(List.of(new NewTopic(changelog(), 1, (short) 1)))
                 .all()
                 .get();
@@ -123,7 +123,7 @@ class NewerRowsTest {
     }
 
     @Test
-    void aKeyThatStopsAtItsDeadLetterIsSkippedOnceAndWhoDidItIsKept(Stack stack) throws Exception {
+    void skipWritesOneControlRecordAndAnAuditRecord(Stack stack) throws Exception {
         admin.createTopics(List.of(new NewTopic(changelog(), 1, (short) 1)))
                 .all()
                 .get();
@@ -134,7 +134,7 @@ class NewerRowsTest {
         assertThat(deadLetters
                         .halts(deadLetters.list(Topics.EVENTS, Selection.ALL))
                         .byRow())
-                .as("a dead row that waits again is on its way")
+                .as("a dead row that is waiting again does not stop its key")
                 .isEqualTo(Map.of("row-2", new Halt(2, true)));
         assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-0", "row-2", "row-5", "row-99"), DRY)))
                 .isEqualTo(Map.of(
@@ -152,7 +152,7 @@ class NewerRowsTest {
         assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), order)))
                 .isEqualTo(Map.of("row-2", "skipped: 2 newer rows go on"));
         assertThat(deadLetters.list(Topics.EVENTS, Selection.ALL))
-                .as("its letter stays")
+                .as("the dead letter is kept")
                 .hasSize(3);
         assertThat(stack.reader().read(config.topicNames().retry(Topics.EVENTS)))
                 .singleElement()
@@ -166,9 +166,9 @@ class NewerRowsTest {
                 .containsExactly("skipped: of=events row=row-2 reason=no-route by=somebody why=booked by hand");
     }
 
-    /** Each row at which a key stops has a letter; taken away from the second one, it must not stay there without one. */
+    /** Two rows stop the key, and only discarding the first is reported as unblocking it. */
     @Test
-    void aDryDiscardSaysWhetherTheKeyGoesOn() throws Exception {
+    void discardDryRunReportsWhetherKeyIsUnblocked() throws Exception {
         admin.createTopics(List.of(new NewTopic(changelog(), 1, (short) 1)))
                 .all()
                 .get();
@@ -200,7 +200,7 @@ class NewerRowsTest {
     }
 
     @Test
-    void aStrictReplayTakesOnlyWhatComesInTime() throws Exception {
+    void strictReplayRefusesRowsThatWouldBeOutOfOrder() throws Exception {
         passed(9);
         Report report = deadLetters.replay(Topics.EVENTS, Selection.ALL, STRICT);
         assertThat(report.rows().stream()
@@ -219,7 +219,7 @@ class NewerRowsTest {
     }
 
     @Test
-    void whatTheRawTopicHasForgottenIsSaidAndRefusedByAStrictReplay() throws Exception {
+    void expiredRawRecordsMakeCountIncompleteAndFailStrictReplay() throws Exception {
         passed(10);
         TopicPartition raw = new TopicPartition(config.topicNames().rawEvents(), 0);
         admin.deleteRecords(Map.of(raw, RecordsToDelete.beforeOffset(10))).all().get();

@@ -3,12 +3,12 @@ package io.tailrace.operations.deadletter;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.ParkedRows;
 
-/** An operator in a process of their own, to be killed half-way. */
+/** Replays dead letters in a child process, so that a test can kill it part-way. */
 final class ReplayingOperator {
 
     private ReplayingOperator() {}
 
-    /** Arguments: namespace, bootstrap servers, rows of one batch. */
+    /** Arguments: namespace, bootstrap servers, batch size. */
     public static void main(String[] arguments) {
         new DeadLetters(ParkedRows.config(arguments[0], arguments[1], "127.0.0.1", 1, "nowhere"))
                 .replay(

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Rows that share an id keep a dead letter each. */
+/** Tests that rows with the same id each keep their own dead letter. */
 @RealParts
 @SuppressWarnings("NullAway.Init") // by beforeEach
 class SharedIdsTest {
@@ -66,7 +66,7 @@ class SharedIdsTest {
     }
 
     @Test
-    void eachIsListedReplayedDiscardedAndExpiredByItself() {
+    void lettersWithSameRowIdAreHandledIndependently() {
         List<String> values = List.of("a", "b", "c", "d", "e");
         values.forEach(value -> parked.parkAt(EVENTS, ID, config.ceSource(), values.indexOf(value), value));
         assertThat(listed(EVENTS)).isEqualTo(values);
@@ -98,7 +98,7 @@ class SharedIdsTest {
 
     @Test
     @Tag("ci")
-    void aRouterCopiesHiddenLettersAndTombstonesRemoveOnlyTheirOwn() throws Exception {
+    void routerCopiesHiddenLettersAndTombstonesRemoveOnlyMatchingLetter() throws Exception {
         String topic = config.topicNames().deadLetters(COMMANDS);
         parked.parkAt(COMMANDS, ID, "shop/north", 1, "outdated");
         parked.parkAt(COMMANDS, ID, "shop/north", 2, "north");
@@ -106,7 +106,7 @@ class SharedIdsTest {
         try (Part router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                 Admin admin = stack.admin()) {
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-            // As release 0.1.0 has created it.
+            // Release 0.1.0 created the topic without a compaction lag.
             AlterConfigOp noLag =
                     new AlterConfigOp(new ConfigEntry("min.compaction.lag.ms", ""), AlterConfigOp.OpType.DELETE);
             admin.incrementalAlterConfigs(Map.of(resource, List.of(noLag)))
@@ -137,7 +137,7 @@ class SharedIdsTest {
     }
 
     @Test
-    void lettersWithoutPayloadGetTheirOwnFromTheRawTopic() throws Exception {
+    void restoresEachOmittedPayloadFromItsRawOffset() throws Exception {
         for (int n = 0; n < 2; n++) {
             stack.execute(
                     "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.order-placed', 'k', '%s')"
@@ -184,7 +184,7 @@ class SharedIdsTest {
                 .toList();
     }
 
-    /** What compaction leaves, and what release 0.1.0 reads. */
+    /** Returns the values that survive compaction, which are also those that release 0.1.0 reads. */
     private List<String> compacted(String x) {
         return new CompactedTopic(config.kafka(), config.topicNames().deadLetters(x))
                 .read(PATIENCE).values().stream()

@@ -27,12 +27,12 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 
-/** What {@code subscriptions forget} does to tables and topics. */
+/** Tests the effect of {@code subscriptions forget} on tables and topics. */
 @RealParts
 class RemovedSubscriptionTest {
 
     @Test
-    void itsStateGoesAndEveryTaskIsTold(Stack stack) throws Exception {
+    void deletesStateAndNotifiesEveryRouterTask(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         TailraceConfig config = tables.config;
         String dlq = stack.createTopic("billing.dlq", 1);
@@ -75,7 +75,7 @@ class RemovedSubscriptionTest {
     }
 
     @Test
-    void aTopicHiddenByAnAclIsNotTakenForMissing(Stack stack) throws Exception {
+    void refusesWhenAclHidesTopic(Stack stack) throws Exception {
         TailraceConfig config = Tables.on(stack).config;
         stack.createTopic("events.retry", 1);
         String dlq = stack.createTopic("billing.dlq", 1);

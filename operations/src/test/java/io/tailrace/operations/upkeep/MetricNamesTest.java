@@ -9,7 +9,7 @@ import io.tailrace.testkit.ReleasedSurface;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The upkeep's metrics and the table in the reference, name by name. */
+/** Compares the upkeep metrics with the metrics reference. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_upkeep_[a-z_]+";

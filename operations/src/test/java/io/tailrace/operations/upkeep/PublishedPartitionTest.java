@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class PublishedPartitionTest {
 
     @Test
-    void cleanUpDeletesFromANewPartitionThatAnotherToolPublishes(Stack stack) throws Exception {
+    void purgesNewPartitionThatAnotherToolPublishes(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         String role = stack.namespace() + "_cleaner";
         stack.execute("CREATE ROLE " + role);

@@ -42,21 +42,21 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Which rows are sent again, and when not. The test is engine, router and executor: it says what they have passed. */
+/** Tests which overdue rows are dispatched again. The test itself advances the slot and commits the offsets. */
 @RealParts
 class ReconcilerTest {
 
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** What the log holds of control messages. */
+    /** Matches a {@code wake} control message in the WAL. */
     private static final Pattern WAKE =
             Pattern.compile("\"act\" : \"wake\", \"id\" : \"[0-9a-f-]{34}([0-9a-f]{2})\".*?\"turn\" : (\\d+)");
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
-    void rowsThatNobodyHasAreSentAgainOnceAllIsPassedAndLagIsToldAsLag(Stack stack) throws Exception {
+    void reportsLagAndDispatchesLostCommandsOnceConsumersCatchUp(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         new ParkedRows(tables.config);
         Topics topics = tables.config.topicNames();
@@ -65,12 +65,12 @@ class ReconcilerTest {
         tables.command(0x12, "PENDING", null, "'-infinity'");
         tables.set(0x12, "turn = 3, place = 7, not_before = now() - interval '16 minutes'");
         tables.standing(0x12, "lost", 7);
-        // What stands behind it goes with it.
+        // A row behind a lost head is dispatched too.
         tables.command(0x14, "PENDING", null, "now() - interval '1 hour'");
         tables.standing(0x14, "lost", 8);
         tables.command(0x13, "DEAD", null, "now() - interval '1 hour'");
         tables.set(0x13, "turn = 5, place = 8, failed_at = now() - interval '16 minutes'");
-        // Not yet; waits rightly; runs now; is known to be dead; paused; in the hands of an external handler.
+        // Not dispatched: recently due, in backoff, running, confirmed dead, paused, leased.
         tables.command(0x21, "PENDING", null, "now() - interval '14 minutes'");
         tables.command(0x22, "PENDING", null, "now() - interval '1 hour'");
         tables.set(0x22, "not_before = now() + interval '1 hour'");
@@ -82,7 +82,7 @@ class ReconcilerTest {
         stack.execute("INSERT INTO tailrace.pause (name) VALUES ('mail')");
         tables.command(0x26, "PENDING", null, "now() - interval '1 hour'");
         tables.set(0x26, "claimed_until = now() + interval '1 hour'");
-        // Each behind one of those that wait rightly, or did until a moment ago; and one behind such a one.
+        // Not dispatched either: two rows behind each head that is not overdue.
         for (int head : List.of(0x21, 0x22, 0x25, 0x26)) {
             tables.standing(head, "k" + head, 10);
             for (int place = 11; place <= 12; place++) {
@@ -112,11 +112,10 @@ class ReconcilerTest {
             assertThat(gauge("overdue.rows")).isEqualTo(5);
             assertThat(gauge("oldest.overdue.age")).isBetween(3_500.0, 3_900.0);
             assertThat(wakes(stack, tables))
-                    .as("the router has not passed what was written")
+                    .as("the router is lagging")
                     .isEmpty();
 
-            // It passes it. What is written later does not matter, nor do the ends of transactions, there or deleted by
-            // retention.
+            // The router catches up. Later records and transaction markers, even deleted ones, are not lag.
             tables.expire(topics.rawCommands());
             passed(stack, tables, 1);
             write(tables, topics.rawCommands(), Duration.ZERO);
@@ -134,9 +133,9 @@ class ReconcilerTest {
         assertThat(tables.column(0x12, "concat(status, turn, attempts, place)")).isEqualTo("PENDING307");
     }
 
-    /** A handler may run for a day, and its key have rows behind it: by the note beside the offset, all the others are looked for. */
+    /** A handler may run for a day. The offset metadata identifies its row, so other keys are still checked. */
     @Test
-    void whatAnExecutorHasNotFinishedIsLeftAloneAndTheRestSentAgain(Stack stack) throws Exception {
+    void dispatchesOnlyRowsThatAreNotInFlight(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         new ParkedRows(tables.config);
         String due = tables.config.topicNames().commands();
@@ -147,8 +146,7 @@ class ReconcilerTest {
         tables.set(0x32, "ordering_key = 'busy'");
         tables.set(0x33, "ordering_key = 'other'");
         passed(stack, tables, 0);
-        // A row of the busy key runs, and behind it in the topic one without a key; with what lies between the executor
-        // is done.
+        // The first and third records are in flight; the second is finished.
         write(tables, due, Duration.ofMinutes(20), row(0x30, "busy"), row(0x33, "other"), row(0x34, null));
         try (Upkeep upkeep = new Upkeep(
                         tables.config,
@@ -167,7 +165,7 @@ class ReconcilerTest {
             assertThat(gauge("overdue.rows")).isEqualTo(2);
             assertThat(gauge("lagging")).isZero();
 
-            // When nothing else is left it is lag, and what a note had no room for is so too.
+            // Lag is reported if only in-flight rows remain, or if records did not fit into the metadata.
             tables.set(0x31, "status = 'COMPLETED'");
             tables.set(0x33, "status = 'COMPLETED'");
             await().atMost(PATIENCE).until(() -> gauge("lagging") == 1);
@@ -180,7 +178,7 @@ class ReconcilerTest {
     }
 
     @Test
-    void eventsThatNobodyHasAreReadAgainFromWhereTheyWereCapturedOrBuried(Stack stack) throws Exception {
+    void redeliversLostEventsOrRejectsThemIfUnavailable(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         TailraceConfig config = tables.config
                 .subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))))
@@ -189,10 +187,10 @@ class ReconcilerTest {
         Topics names = config.topicNames();
         topics.capture(id(0x11), "{\"n\":1}", "blue");
         tables.waitingDelivery("billing", 0x11, "k", 7, "now() - interval '20 minutes'", 0);
-        // What stands behind it goes with it, and what the raw topic has at its place is another event.
+        // This row is behind the lost head, and its raw offset holds a different event.
         tables.waitingDelivery("billing", 0x12, "k", 8, "NULL", 0);
         tables.waitingDelivery("billing", 0x13, "gone", 9, "now() - interval '20 minutes'", 1_000);
-        // The outbox still has it.
+        // This event is only in the outbox.
         tables.waitingDelivery("billing", 0x15, "kept", 11, "now() - interval '20 minutes'", 1_000);
         stack.execute(
                 "INSERT INTO tailrace.outbox (id, event_name, event_version, ordering_key, payload, headers, tenant_id) VALUES ('"
@@ -202,7 +200,7 @@ class ReconcilerTest {
                 + "', 'a.secret', '{\"card\":null}')");
         tables.waitingDelivery("billing", 0x14, "dead", 10, "NULL", 1_000);
         tables.setDelivery(0x14, "status = 'DEAD', reason = 'rejected', failed_at = now() - interval '20 minutes'");
-        // Not yet, and so not what stands behind it; waits rightly; is known to be dead; of somebody else.
+        // Not dispatched: recently due, blocked, in backoff, paused, confirmed dead, another subscription.
         tables.waitingDelivery("billing", 0x21, "soon", 11, "now() - interval '14 minutes'", 0);
         tables.waitingDelivery("billing", 0x22, "soon", 12, "NULL", 0);
         tables.waitingDelivery("billing", 0x23, "waits", 13, "now() + interval '1 hour'", 0);
@@ -274,7 +272,7 @@ class ReconcilerTest {
                         TopicReader.text(record.value()));
     }
 
-    /** Both groups, all partitions. */
+    /** Commits the offset for router and executor on all partitions of the subscription. */
     private static void passedDeliveries(Stack stack, TailraceConfig config, long offset) throws Exception {
         Topics topics = config.topicNames();
         try (Admin admin = stack.admin()) {
@@ -291,7 +289,7 @@ class ReconcilerTest {
         passed(stack, tables, 0);
     }
 
-    /** Both groups, all partitions. */
+    /** Commits the offset for router and executor on all command partitions. */
     private static void passed(Stack stack, Tables tables, long offset) throws Exception {
         Topics topics = tables.config.topicNames();
         try (Admin admin = stack.admin()) {
@@ -313,7 +311,7 @@ class ReconcilerTest {
         }
     }
 
-    /** The executor, in partition 0 of what is due. */
+    /** Commits the executor's offset and metadata on partition 0 of the command topic. */
     private static void stands(Stack stack, Tables tables, CommitNote note) throws Exception {
         try (Admin admin = stack.admin()) {
             admin.alterConsumerGroupOffsets(
@@ -348,7 +346,7 @@ class ReconcilerTest {
         admin.alterConsumerGroupOffsets(group, offsets).all().get();
     }
 
-    /** Records in partition 0, of one transaction, as engine and router write them: its end has an offset, too. */
+    /** Writes to partition 0 in a transaction, so that a commit marker takes an offset too. */
     private static void write(Tables tables, String topic, Duration ago) {
         write(tables, topic, ago, Headers.empty());
     }
@@ -367,7 +365,7 @@ class ReconcilerTest {
         }
     }
 
-    /** In the order of the log: the end of the id, and the turn. */
+    /** Returns the id suffix and revision of each {@code wake} message, in WAL order. */
     static List<String> wakes(Stack stack, Tables tables) throws SQLException {
         List<String> wakes = new ArrayList<>();
         try (Connection connection = stack.connect();

@@ -18,7 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Clean-up keeps the events that a recovery may need. */
+/** Tests that a purge keeps the events that a recovery may need. */
 @RealParts
 class RecoverableRowsTest {
 
@@ -26,7 +26,7 @@ class RecoverableRowsTest {
     private static final Waiting WAITING = Waiting.unless(new CountDownLatch(1));
 
     @Test
-    void theAgeOfAnEventCountsFromItsInsert(Stack stack) throws Exception {
+    void eventAgeCountsFromInsertTime(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         String insert = "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('%s', 'a.b', '%s')";
         stack.execute(
@@ -35,7 +35,7 @@ class RecoverableRowsTest {
                 insert.formatted(id(2), "2000-01-01"));
         try (Connection upkeep = stack.connect();
                 Tables.Reading engine = tables.reading()) {
-            // An open transaction in another database delays the mark.
+            // An open transaction in another database holds back the snapshot's xmin.
             await().atMost(PATIENCE).untilAsserted(() -> {
                 Mark read = new EngineRead(tables.config.slot())
                         .all(upkeep, PATIENCE, WAITING)
@@ -53,7 +53,7 @@ class RecoverableRowsTest {
     }
 
     @Test
-    void aSlotThatARecoveryCreatesConfirmsNothing(Stack stack) throws Exception {
+    void slotCreatedDuringWaitDoesNotCountAsConfirmation(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         String slot = tables.config.slot();
         stack.execute("SELECT pg_drop_replication_slot('" + slot + "')");

@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What goes at the end of its time and what stays. */
+/** Tests which rows and dead letters retention deletes. */
 @RealParts
 class RetentionTest {
 
@@ -66,7 +66,7 @@ class RetentionTest {
     }
 
     @Test
-    void whatIsDoneGoesOnceTheEngineHasReadItUnlessALetterRefersToIt() throws Exception {
+    void purgesConfirmedFinishedRowsThatHaveNoDeadLetter() throws Exception {
         tables.event(1, "8 days");
         tables.event(2, "6 days");
         tables.event(3, "8 days");
@@ -78,7 +78,7 @@ class RetentionTest {
         tables.command(15, "PENDING", null, "now() - interval '8 days'");
         tables.delivery(21, "31 days");
         tables.delivery(22, "8 days");
-        // More than one statement takes.
+        // More rows than one batch.
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute(AS_BEFORE_THE_UPGRADE);
@@ -89,7 +89,7 @@ class RetentionTest {
             SimpleMeterRegistry idle = new SimpleMeterRegistry();
             try (Upkeep second = clearing(week, idle)) {
                 assertThat((long) tables.rows().size())
-                        .as("nobody has read them")
+                        .as("the engine has not read the rows")
                         .isEqualTo(before);
                 try (Tables.Reading engine = tables.reading()) {
                     await().atMost(PATIENCE).until(() -> tables.rows().equals(Set.of(2, 3, 13, 14, 15, 22)));
@@ -104,9 +104,9 @@ class RetentionTest {
         }
     }
 
-    /** Whoever inserts meanwhile is not to notice: no statement takes long, and there is room for others after each. */
+    /** Short statements with delays between them keep the purge from slowing the application. */
     @Test
-    void aThousandGoAtATimeWithABreathAfterEachAndAStopLeavesTheRest() throws Exception {
+    void deletesInBatchesWithDelaysAndStopsOnShutdown() throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute(AS_BEFORE_THE_UPGRADE);
@@ -121,7 +121,7 @@ class RetentionTest {
         try (Connection upkeep = stack.connect()) {
             Mark read = read(new EngineRead(tables.config.slot()), upkeep);
             assertThat(events.delete(upkeep, week, read, Set.of(), twice)).isEqualTo(2_000);
-            assertThat(left).as("each is committed").isEqualTo(List.of(1_500, 500));
+            assertThat(left).as("each batch is committed").isEqualTo(List.of(1_500, 500));
             assertThat(events.delete(upkeep, week, read, Set.of(), WAITING)).isEqualTo(500);
         }
         assertThat(rowsNow()).isZero();
@@ -129,7 +129,7 @@ class RetentionTest {
 
     /** A trigger or a foreign key of the application may make each row slow. */
     @Test
-    void whatTakesTooLongAtOnceIsDeletedInSmallerSteps() throws Exception {
+    void reducesBatchSizeAfterTimeout() throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.slow', now() - interval '8 days' FROM generate_series(1, 100)");
         stack.execute(AS_BEFORE_THE_UPGRADE);
@@ -143,7 +143,7 @@ class RetentionTest {
     }
 
     @Test
-    void aCleanUpThatFailsLeavesWhatTheReconcilerSaw() throws Exception {
+    void failedPurgeKeepsOverdueGaugesAndReleasesLock() throws Exception {
         tables.event(1, "8 days");
         mostAtOnce(0);
         TailraceConfig week = tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, NEVER));
@@ -152,7 +152,7 @@ class RetentionTest {
                 Upkeep upkeep = new Upkeep(week, once, registry, Clock.systemUTC())) {
             upkeep.start();
             await().atMost(PATIENCE).until(() -> counter("failures", "task", "retention") == 1);
-            // Waits for what follows the counter.
+            // Closing waits for the failure handling to finish.
             upkeep.close();
             assertThat(gauge("overdue.rows")).isZero();
         }
@@ -162,7 +162,7 @@ class RetentionTest {
         }
     }
 
-    /** A DELETE of more rows ends as one that has run into its time-out. */
+    /** Makes a DELETE of more rows fail like a statement timeout. */
     private void mostAtOnce(int rows) throws SQLException {
         stack.execute(
                 """
@@ -175,7 +175,7 @@ class RetentionTest {
     }
 
     @Test
-    void aPartitionWithoutPrivilegesKeepsNoOtherFromBeingCleaned() throws Exception {
+    void missingPrivilegeOnOnePartitionDoesNotBlockOthers() throws Exception {
         stack.execute("CREATE SCHEMA parted");
         stack.execute(
                 "CREATE TABLE parted.outbox (id uuid, occurred_at timestamptz) PARTITION BY LIST (id)",
@@ -214,7 +214,7 @@ class RetentionTest {
     }
 
     @Test
-    void theUpkeepAndAPurgeDeleteOneAfterTheOther() throws Exception {
+    void upkeepAndManualPurgeWaitForPurgeLock() throws Exception {
         tables.command(11, "COMPLETED", "8 days", "now() - interval '8 days'");
         CommandPurge purge = new CommandPurge(tables.config);
         Duration week = Duration.ofDays(7);
@@ -230,7 +230,7 @@ class RetentionTest {
                 assertThat(purge.purge(Optional.empty(), week, true, Duration.ZERO))
                         .contains(1L);
                 try (Upkeep upkeep = clearing(retention)) {
-                    // It asks for its turn again and again.
+                    // Wait until upkeep has tried the lock several times.
                     Set<String> asked = new HashSet<>();
                     await().atMost(PATIENCE).until(() -> {
                         asked.add(tables.text("SELECT max(query_start) FROM pg_stat_activity"
@@ -243,15 +243,15 @@ class RetentionTest {
                 return true;
             });
             assertThat(turn.in(free, Duration.ZERO, WAITING, () -> true))
-                    .as("given back")
+                    .as("the lock was released")
                     .isPresent();
             assertThat(purge.purge(Optional.empty(), week, false)).contains(1L);
         }
     }
 
-    /** A row may say that it is old and commit late: what the engine has not read stays, however old it is. */
+    /** A row can have an old timestamp and still commit late. */
     @Test
-    void whatCommitsBehindTheEngineStays() throws Exception {
+    void keepsRowsThatEngineHasNotRead() throws Exception {
         DoneRows events = DoneRows.ofEvents(TableNames.DEFAULT);
         EngineRead engine = new EngineRead(tables.config.slot());
         Duration week = Duration.ofDays(7);
@@ -264,7 +264,7 @@ class RetentionTest {
             late.createStatement().execute(AS_BEFORE_THE_UPGRADE);
             tables.event(2, "9 days");
             assertThat(engine.all(upkeep, Duration.ofMillis(1), WAITING))
-                    .as("it has read nothing")
+                    .as("the engine has read nothing")
                     .isEmpty();
             Mark whileItWasOpen = read(engine, upkeep);
             late.commit();
@@ -287,7 +287,7 @@ class RetentionTest {
     }
 
     @Test
-    void whatIsDeadIsGivenUpInItsRowItsLetterGoesAndItsSecretsAreToldOf() throws Exception {
+    void expiryCancelsRowRemovesLetterAndRequestsScrub() throws Exception {
         for (int n : List.of(11, 12, 13)) {
             tables.command(n, "DEAD", null, "now() - interval '40 days'");
             tables.set(n, "announced_at = now(), failed_at = now() - interval '31 days'");
@@ -297,7 +297,7 @@ class RetentionTest {
         Duration old = Duration.ofDays(31);
         parked.parkLongAgo(Topics.COMMANDS, id(11), "k", old);
         parked.parkLongAgo(Topics.COMMANDS, id(12), "k", Duration.ofDays(29));
-        // 13 has lost its letter; 14 was requeued and the router has not heard of it.
+        // 13 has no dead letter; 14 was requeued, but the router has not processed that yet.
         parked.parkLongAgo(Topics.COMMANDS, id(14), "k", old);
         parked.parkLongAgo(Topics.EVENTS, id(1), null, old);
         parked.parkLongAgo(Topics.EVENTS, id(2), null, Duration.ofDays(29));
@@ -322,9 +322,9 @@ class RetentionTest {
         assertThat(counter("expired.letters", "x", Topics.COMMANDS)).isEqualTo(1);
     }
 
-    /** Its letter may be replayed as long as it is there, and then both the event and what was noted of it are needed. */
+    /** A replay needs both the event and its inbox row. */
     @Test
-    void whatASubscriptionHasOfAnEventStaysWithItsLetterAndGoesAfterIt() throws Exception {
+    void keepsEventAndInboxRowUntilSubscriptionLetterExpires() throws Exception {
         TailraceConfig billing =
                 tables.config.subscribing(List.of(new SubscriptionConfig("billing", List.of("a.thing"))));
         parked = new ParkedRows(billing);
@@ -334,7 +334,7 @@ class RetentionTest {
         }
         parked.parkLongAgo("billing", id(1), "k", Duration.ofDays(31));
         parked.parkLongAgo("billing", id(2), "k", Duration.ofDays(29));
-        // The letter of the one was lost, the other one has one elsewhere.
+        // Rows 3 and 4 have no dead letter; only row 3 is old enough to purge.
         tables.deadDelivery("billing", 3, "31 days");
         tables.deadDelivery("billing", 4, "29 days");
         try (Tables.Reading engine = tables.reading();
@@ -344,12 +344,12 @@ class RetentionTest {
         }
         assertThat(letters("billing")).isEqualTo(Set.of(id(2)));
         assertThat(counter("expired.letters", "x", "billing")).isEqualTo(1);
-        // The event of 1 is gone, its delivery is cancelled and stays for its time.
+        // Event 1 is purged. Its inbox row is cancelled and kept for the retention time.
         assertThat(tables.rows()).isEqualTo(Set.of(1, 2, 4));
         assertThat(tables.text("SELECT count(*) FROM tailrace.outbox")).isEqualTo("1");
         assertThat(tables.ofDelivery(1, "status")).isEqualTo("CANCELLED");
         assertThat(tables.ofDelivery(2, "status")).isEqualTo("DEAD");
-        assertThat(doneNotes(Topics.EVENTS)).as("of no secret").isEmpty();
+        assertThat(doneNotes(Topics.EVENTS)).as("no secrets to scrub").isEmpty();
 
         assertThat(new DeadLetters(billing)
                         .discard("billing", Set.of(id(2)), new Replay.Order("r", "somebody", false))

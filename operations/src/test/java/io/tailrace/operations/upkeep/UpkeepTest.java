@@ -14,7 +14,7 @@ class UpkeepTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     @Test
-    void onlyWhatMayBeOverSoonIsTriedAgainSoon() {
+    void retriesEarlyOnlyAfterTransientFailures() {
         assertThat(Upkeep.afterFailure(DAY, new SQLException("gone", "08006"))).isEqualTo(MINUTE);
         assertThat(Upkeep.afterFailure(DAY, new SQLException("locked", "55P03")))
                 .isEqualTo(MINUTE);
@@ -29,7 +29,7 @@ class UpkeepTest {
     }
 
     @Test
-    void aMissingColumnOrTableNamesTheMigration() {
+    void missingColumnOrTableSuggestsMigration() {
         assertThat(Upkeep.describe(new SQLException("no column", "42703"))).contains("tailrace db migrate");
         assertThat(Upkeep.describe(new SQLException("no table", "42P01"))).contains("tailrace db migrate");
         assertThat(Upkeep.describe(new SQLException("disk full", "53100"))).doesNotContain("migrate");

@@ -10,12 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The order in which upkeep sends lost commands again. */
+/** Tests the order in which upkeep dispatches lost commands. */
 @RealParts
 class WakeOrderTest {
 
     @Test
-    void lostCommandsAreSentInTheOrderInWhichTheyFellDue(Stack stack) throws Exception {
+    void dispatchesLostCommandsInDueOrder(Stack stack) throws Exception {
         Tables tables = Tables.on(stack);
         stack.execute("SELECT pg_create_logical_replication_slot('watch_" + stack.namespace() + "', 'pgoutput')");
         for (int n : List.of(3, 1, 2)) {
