@@ -98,7 +98,7 @@ class RoutesUnderWayTest {
 
             assertThat(skip(skipped, true).rows())
                     .extracting(Replay.Row::text)
-                    .containsExactly("would-skip: 2 newer rows go on");
+                    .containsExactly("would-skip: unblocks 2 newer rows");
             assertThat(notes()).isEmpty();
             ask("dlq", "skip", skipped.toString(), "--by", "anna", "--why", "booked by hand");
             awaitDelivered(witness, "a", "1", "3", "4");

@@ -99,7 +99,7 @@ class StoppedKeysTest {
                         .skip(Topics.COMMANDS, Set.of(text(dead.get(1))), order())
                         .rows())
                 .extracting(Replay.Row::text)
-                .containsExactly("skipped: 2 newer rows go on");
+                .containsExactly("skipped: unblocks 2 newer rows");
         pipeline.deadLetters().discard(Topics.COMMANDS, Set.of(text(dead.get(2))), order());
 
         awaitEffects("replayed", 1, 2, 3, 4);
@@ -147,7 +147,7 @@ class StoppedKeysTest {
                         .skip(billing, Set.of(text(dead.get(1))), order())
                         .rows())
                 .extracting(Replay.Row::text)
-                .containsExactly("skipped: 2 newer rows go on");
+                .containsExactly("skipped: unblocks 2 newer rows");
         pipeline.deadLetters().discard(billing, Set.of(text(dead.get(2))), order());
 
         awaitEffects("events-replayed", 1, 2, 3, 4);

@@ -210,8 +210,7 @@ final class ClaimChecks implements AutoCloseable {
 
     private Optional<String> whyTheRowCannotGiveIt(DeadLetter letter) {
         if (!sources.containsKey(letter.source())) {
-            return Optional.of(
-                    "the row belongs to source %s, which is not configured".formatted(letter.source()));
+            return Optional.of("the row belongs to source %s, which is not configured".formatted(letter.source()));
         }
         if (letter.isBare()) {
             return Optional.of("the name and headers were too large and were truncated: insert a corrected row");
@@ -223,13 +222,13 @@ final class ClaimChecks implements AutoCloseable {
         return switch (found(letter).rows()) {
             case 0 ->
                 Optional.of(
-                        ("no outbox row matches the id, name, key and tenant (purged, or emitted as a WAL message), and %s no " + "longer has the event: insert it again")
+                        ("no outbox row matches the id, name, key and tenant (purged, or emitted as a WAL message), and %s no "
+                                        + "longer has the event: insert it again")
                                 .formatted(config.topicNames().rawEvents()));
             case 1 -> Optional.empty();
             default ->
-                Optional.of(
-                        "%d rows of the outbox have this id: insert the intended event again with a unique id"
-                                .formatted(found(letter).rows()));
+                Optional.of("%d rows of the outbox have this id: insert the intended event again with a unique id"
+                        .formatted(found(letter).rows()));
         };
     }
 
@@ -239,7 +238,8 @@ final class ClaimChecks implements AutoCloseable {
         int most = config.topics().maxMessageBytes();
         if (bytes > most) {
             return Optional.of(
-                    ("the record has %d bytes, topics.max-message-bytes is %d: raise that setting, restart the parts, and " + "alter the topics that they report")
+                    ("the record has %d bytes, topics.max-message-bytes is %d: raise that setting, restart the parts, and "
+                                    + "alter the topics that they report")
                             .formatted(bytes, most));
         }
         return tooSmall.isEmpty() ? Optional.empty() : Optional.of(tooSmall);

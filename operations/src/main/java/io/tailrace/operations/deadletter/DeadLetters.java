@@ -147,7 +147,8 @@ public final class DeadLetters {
 
     private static Selection naming(Selection selection, String act) {
         if (selection.rowIds().isEmpty()) {
-            throw new IllegalArgumentException("name the rows to " + act + ": an empty selection would match all dead letters");
+            throw new IllegalArgumentException(
+                    "name the rows to " + act + ": an empty selection would match all dead letters");
         }
         return selection;
     }

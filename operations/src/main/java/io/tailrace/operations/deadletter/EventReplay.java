@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventReplay implements AutoCloseable {
 
-    private static final String SUPERSEDED =
-            "the row failed again and has a newer dead letter: replay that one";
+    private static final String SUPERSEDED = "the row failed again and has a newer dead letter: replay that one";
 
     private static final String CHANGED = "the row changed during the replay, or has unreadable headers";
 

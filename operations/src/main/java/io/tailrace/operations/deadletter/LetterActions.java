@@ -65,8 +65,9 @@ final class LetterActions {
     private static Row toSkip(DeadLetter letter, Halts halts) {
         Halt halt = halts.at(letter).orElse(null);
         if (halt == null) {
-            String why =
-                    halts.isComplete() ? "this row does not stop its key" : "cannot determine whether this row stops its key";
+            String why = halts.isComplete()
+                    ? "this row does not stop its key"
+                    : "cannot determine whether this row stops its key";
             return new Row(letter, Outcome.NOT_HALTED, why);
         }
         return halt.isHead()

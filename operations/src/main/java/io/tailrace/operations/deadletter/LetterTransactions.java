@@ -96,7 +96,11 @@ final class LetterTransactions {
                 if (attempt == MOST_TRIES || !isTorn(failed)) {
                     return Report.failed(order, done, remaining, failed);
                 }
-                LOG.warn("Kafka rejected a batch of dead letters of {}; retrying: rows done so far={}", x, done.size(), failed);
+                LOG.warn(
+                        "Kafka rejected a batch of dead letters of {}; retrying: rows done so far={}",
+                        x,
+                        done.size(),
+                        failed);
             } finally {
                 admin.close(Duration.ZERO);
             }

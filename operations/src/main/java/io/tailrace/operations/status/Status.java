@@ -228,7 +228,9 @@ public final class Status {
                 Optional.ofNullable(row.getString(8)).map(Boolean::valueOf));
 
         return new Database(one.source())
-                .call("reading the replication slot", connection -> Sql.first(connection, SLOT_STATE, state, one.slot()));
+                .call(
+                        "reading the replication slot",
+                        connection -> Sql.first(connection, SLOT_STATE, state, one.slot()));
     }
 
     private static long dueCommands(SourceConfig source) {
@@ -287,7 +289,8 @@ public final class Status {
         if (!seen.isComplete()) {
             looking.unknown.put(
                     HALTED_KEYS,
-                    "%d or more, the check was incomplete".formatted(seen.byRow().size()));
+                    "%d or more, the check was incomplete"
+                            .formatted(seen.byRow().size()));
         }
         return seen.byRow().size();
     }

@@ -73,9 +73,8 @@ public final class CommandPurge {
                             turnPatience,
                             waiting,
                             () -> rows.delete(connection, age, read.get(), Set.of(), waiting))
-                    .orElseThrow(
-                            () -> new OperationFailed(
-                                    "upkeep or another purge is deleting rows: nothing was deleted, try again later"));
+                    .orElseThrow(() -> new OperationFailed(
+                            "upkeep or another purge is deleting rows: nothing was deleted, try again later"));
             LOG.warn("Purged finished commands: rows={}", deleted);
             return Optional.of(deleted);
         });

@@ -127,8 +127,8 @@ final class Readers {
         }
         return unfinished(listed)
                 .map(inHand -> new Passed(Optional.empty(), inHand))
-                .orElseGet(() -> Passed.not("cannot read the unfinished records of the %s: %s"
-                        .formatted(reader.name(), listed.keySet())));
+                .orElseGet(() -> Passed.not(
+                        "cannot read the unfinished records of the %s: %s".formatted(reader.name(), listed.keySet())));
     }
 
     /** Returns the offset that a group must have reached in each partition. */

@@ -46,12 +46,12 @@ public final class UpkeepMetrics {
     UpkeepMetrics(MeterRegistry registry, String source, List<String> everyX, BooleanSupplier onDuty) {
         this.registry = registry;
         this.own = Tags.of("source", source);
-        gauge("on.duty", null, () -> onDuty.getAsBoolean() ? 1 : 0);
-        gauge("overdue.rows", null, () -> all(Seen::rows));
-        gauge("oldest.overdue.age", "seconds", () -> all(Seen::oldestSeconds));
-        gauge("lagging", null, this::lagging);
-        this.woken = registry.counter(PREFIX + "woken.rows", own);
-        this.announced = registry.counter(PREFIX + "announced.rows", own);
+        gauge("on.duty", "1 on the active instance", null, () -> onDuty.getAsBoolean() ? 1 : 0);
+        gauge("overdue.rows", "Rows that are overdue", null, () -> all(Seen::rows));
+        gauge("oldest.overdue.age", "Longest delay of an overdue row", "seconds", () -> all(Seen::oldestSeconds));
+        gauge("lagging", "1 if lag explains the overdue rows", null, this::lagging);
+        this.woken = counter("woken.rows", "Rows dispatched again", own);
+        this.announced = counter("announced.rows", "Dead letters requested again", own);
         for (Job job : Job.values()) {
             failures(job);
             timer(job);
@@ -81,11 +81,11 @@ public final class UpkeepMetrics {
     }
 
     void expired(String x, long letters) {
-        registry.counter(PREFIX + "expired.letters", own.and("x", x)).increment(letters);
+        counter("expired.letters", "Expired dead letters", own.and("x", x)).increment(letters);
     }
 
     void purged(String table, long rows) {
-        registry.counter(PREFIX + "purged.rows", own.and("table", table)).increment(rows);
+        counter("purged.rows", "Deleted rows", own.and("table", table)).increment(rows);
     }
 
     void failed(Job job) {
@@ -107,15 +107,26 @@ public final class UpkeepMetrics {
     }
 
     private Counter failures(Job job) {
-        return registry.counter(PREFIX + "failures", of(job));
+        return counter("failures", "Failed passes", of(job));
     }
 
     private Timer timer(Job job) {
-        return registry.timer(PREFIX + "pass", of(job));
+        return Timer.builder(PREFIX + "pass")
+                .description("Duration of passes")
+                .tags(of(job))
+                .register(registry);
     }
 
-    private void gauge(String name, @Nullable String unit, DoubleSupplier value) {
+    private Counter counter(String name, String description, Tags allTags) {
+        return Counter.builder(PREFIX + name)
+                .description(description)
+                .tags(allTags)
+                .register(registry);
+    }
+
+    private void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
         Gauge.builder(PREFIX + name, value::getAsDouble)
+                .description(description)
                 .baseUnit(unit)
                 .tags(own)
                 .strongReference(true)

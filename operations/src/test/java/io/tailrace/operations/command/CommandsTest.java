@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class CommandsTest {
 
     private static final UUID PENDING = UUID.fromString("0190b7a0-0000-7000-8000-000000000001");
@@ -37,13 +38,8 @@ class CommandsTest {
     private static final UUID LATER = UUID.fromString("0190b7a0-0000-7000-8000-000000000003");
     private static final UUID UNKNOWN = UUID.fromString("0190b7a0-0000-7000-8000-000000000009");
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Commands commands;
 
     @BeforeEach

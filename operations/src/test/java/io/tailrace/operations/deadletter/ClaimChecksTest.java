@@ -28,19 +28,15 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the replay of dead letters whose payload was omitted. */
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class ClaimChecksTest {
 
     private static final Order DRY = new Order("dry", "somebody", true);
     private static final Order ORDER = new Order("real", "somebody", false);
     private static final int LARGE = 3_000_000;
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private ParkedRows parked;
 
     @BeforeEach
@@ -59,7 +55,7 @@ class ClaimChecksTest {
 
         Report refused = deadLetters(config).replay(Topics.EVENTS, Selection.ALL, DRY);
         assertThat(text(refused, 1))
-                .startsWith("still-too-large: it takes 3000")
+                .startsWith("still-too-large: the record has 3000")
                 .contains("topics.max-message-bytes is 1048576: raise that");
         assertThat(text(refused, 2)).isEqualTo("would-replay");
 
@@ -110,9 +106,9 @@ class ClaimChecksTest {
         parked.parkTooLarge(id(2), false);
         parked.parkTooLarge(id(3), true);
         Report report = deadLetters(config).replay(Topics.EVENTS, Selection.ALL, ORDER);
-        assertThat(text(report, 1)).startsWith("payload-omitted: it has no row in the outbox");
+        assertThat(text(report, 1)).startsWith("payload-omitted: no outbox row matches");
         assertThat(text(report, 2)).startsWith("payload-omitted: 2 rows of the outbox have this id");
-        assertThat(text(report, 3)).startsWith("payload-omitted: even its name and headers did not fit");
+        assertThat(text(report, 3)).startsWith("payload-omitted: the name and headers were too large");
         assertThat(retried()).isEmpty();
         assertThat(deadLetters(config).list(Topics.EVENTS, Selection.ALL)).hasSize(3);
     }
@@ -151,7 +147,7 @@ class ClaimChecksTest {
                         source.tables()),
                 config.topics());
         Report report = deadLetters(unreachable).replay(Topics.EVENTS, Selection.ALL, ORDER);
-        assertThat(text(report, 1)).startsWith("payload-omitted: looking at \"tailrace\".\"outbox\" in ");
+        assertThat(text(report, 1)).startsWith("payload-omitted: reading \"tailrace\".\"outbox\" in ");
         assertThat(report.count(Outcome.REPLAYED)).isEqualTo(2);
     }
 
@@ -177,7 +173,7 @@ class ClaimChecksTest {
         assertThat(text(report, 1)).isEqualTo("replayed");
         assertThat(text(report, 2)).isEqualTo("replayed");
         assertThat(text(report, 3)).isEqualTo("replayed");
-        assertThat(text(report, 4)).startsWith("payload-omitted: it has no row in the outbox");
+        assertThat(text(report, 4)).startsWith("payload-omitted: no outbox row matches");
         assertThat(retried())
                 .extracting(
                         record -> TopicReader.header(record, "ce_id"),
@@ -205,7 +201,7 @@ class ClaimChecksTest {
 
         assertThat(report.rows())
                 .hasSize(3)
-                .allSatisfy(row -> assertThat(row.text()).startsWith("payload-omitted: it has no row in the outbox"));
+                .allSatisfy(row -> assertThat(row.text()).startsWith("payload-omitted: no outbox row matches"));
         assertThat(retried()).isEmpty();
     }
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests replaying and discarding a command's dead letter for each status of its row. */
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class CommandLettersTest {
 
     private static final Order DRY = new Order("dry", "somebody", true);
@@ -44,16 +45,9 @@ class CommandLettersTest {
     private static final String PENDING = id(6);
     private static final String GONE = id(7);
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private ParkedRows parked;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private DeadLetters deadLetters;
 
     @BeforeEach

@@ -33,21 +33,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class DeadLettersTest {
 
     private static final Order ORDER = new Order("replay-1", "somebody", false);
     private static final Duration SOON = Duration.ofSeconds(30);
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private ParkedRows parked;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private DeadLetters deadLetters;
 
     @BeforeEach

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests actions on dead letters that stop their key, without router state or with an unknown source. */
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class HaltedLettersTest {
 
     private static final String BILLING = "billing";
@@ -31,16 +32,9 @@ class HaltedLettersTest {
     private static final Order DRY = new Order("dry", "somebody", true);
     private static final Duration OLD = Duration.ofDays(40);
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Tables tables;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private DeadLetters letters;
 
     @BeforeEach
@@ -67,13 +61,13 @@ class HaltedLettersTest {
                 .isEqualTo(new Halts(Map.of(id(1), new Halt(1, true)), true));
         assertThat(texts(letters.skip(BILLING, Set.of(id(1), id(3)), DRY)))
                 .isEqualTo(Map.of(
-                        id(1), "would-skip: 1 newer rows go on",
-                        id(3), "not-halted: its key does not stop here"));
+                        id(1), "would-skip: unblocks 1 newer rows",
+                        id(3), "not-halted: this row does not stop its key"));
         assertThat(texts(letters.skip(BILLING, Set.of(id(1)), ORDER)))
-                .isEqualTo(Map.of(id(1), "skipped: 1 newer rows go on"));
+                .isEqualTo(Map.of(id(1), "skipped: unblocks 1 newer rows"));
         assertThat(tables.ofDelivery(1, "halts")).isEqualTo("f");
         assertThat(texts(letters.skip(Topics.COMMANDS, Set.of(id(11)), ORDER)))
-                .isEqualTo(Map.of(id(11), "skipped: 0 newer rows go on"));
+                .isEqualTo(Map.of(id(11), "skipped: unblocks 0 newer rows"));
         assertThat(tables.column(11, "halts")).isEqualTo("f");
     }
 
@@ -112,8 +106,8 @@ class HaltedLettersTest {
     void skipAndDiscardIgnoreLetterOfUnconfiguredSource() throws Exception {
         ParkedRows elsewhere = new ParkedRows(elsewhere());
         elsewhere.park(BILLING, id(1), "k", "inline", "{}");
-        String foreign = "not-found: source %s is not one of the configuration's"
-                .formatted(elsewhere().ceSource());
+        String foreign =
+                "not-found: source %s is not configured".formatted(elsewhere().ceSource());
         for (Order order : List.of(DRY, ORDER)) {
             assertThat(texts(letters.discard(BILLING, Set.of(id(1)), order))).isEqualTo(Map.of(id(1), foreign));
             assertThat(texts(letters.skip(BILLING, Set.of(id(1)), order))).isEqualTo(Map.of(id(1), foreign));
@@ -136,7 +130,7 @@ class HaltedLettersTest {
             before.park(BILLING, id(n), "k" + n, "inline", "{}");
         }
         assertThat(texts(letters.skip(BILLING, Set.of(id(1)), ORDER)))
-                .isEqualTo(Map.of(id(1), "skipped: 0 newer rows go on"));
+                .isEqualTo(Map.of(id(1), "skipped: unblocks 0 newer rows"));
         assertThat(texts(letters.discard(BILLING, Set.of(id(2)), ORDER)))
                 .isEqualTo(Map.of(id(2), "cleared: discarded"));
         assertThat(tables.ofDelivery(1, "concat(status, halts)")).isEqualTo("DEADf");

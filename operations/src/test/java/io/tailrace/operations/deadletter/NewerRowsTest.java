@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests counting newer events and finding stopped keys, using a prepared raw topic and changelog. */
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class NewerRowsTest {
 
     private static final Order DRY = new Order("dry", "somebody", true);
@@ -50,16 +51,9 @@ class NewerRowsTest {
     /** The key at each raw offset. Rows 0, 2 and 5 are dead letters. */
     private static final List<String> KEYS = List.of("k", "j", "k", "k", "k", "j", "z", "k", "k", "j");
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private TailraceConfig config;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private DeadLetters deadLetters;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Admin admin;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private KafkaProducer<byte[], byte[]> producer;
 
     @BeforeEach
@@ -138,19 +132,19 @@ class NewerRowsTest {
                 .isEqualTo(Map.of("row-2", new Halt(2, true)));
         assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-0", "row-2", "row-5", "row-99"), DRY)))
                 .isEqualTo(Map.of(
-                        "row-0", "not-halted: its key does not stop here",
-                        "row-2", "would-skip: 2 newer rows go on",
-                        "row-5", "not-halted: its key does not stop here"));
+                        "row-0", "not-halted: this row does not stop its key",
+                        "row-2", "would-skip: unblocks 2 newer rows",
+                        "row-5", "not-halted: this row does not stop its key"));
         assertThat(stack.reader().uncommitted().read(config.topicNames().retry(Topics.EVENTS)))
                 .isEmpty();
 
         row("k", 0, RowState.WAITING);
         assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), DRY)))
-                .isEqualTo(Map.of("row-2", "not-halted: another row of its key stands before it"));
+                .isEqualTo(Map.of("row-2", "not-halted: the key has an earlier row"));
         waiting("k", 0, null);
         Order order = new Order("s", "somebody", false).because("booked\nby hand");
         assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), order)))
-                .isEqualTo(Map.of("row-2", "skipped: 2 newer rows go on"));
+                .isEqualTo(Map.of("row-2", "skipped: unblocks 2 newer rows"));
         assertThat(deadLetters.list(Topics.EVENTS, Selection.ALL))
                 .as("the dead letter is kept")
                 .hasSize(3);
@@ -178,8 +172,8 @@ class NewerRowsTest {
         row("k", 4, RowState.WAITING);
         assertThat(texts(deadLetters.discard(Topics.EVENTS, Set.of("row-0", "row-2", "row-5"), DRY)))
                 .isEqualTo(Map.of(
-                        "row-0", "would-clear: discarded, 2 newer rows go on",
-                        "row-2", "would-clear: discarded, another row of its key stands before it",
+                        "row-0", "would-clear: discarded, unblocks 2 newer rows",
+                        "row-2", "would-clear: discarded, the key has an earlier row",
                         "row-5", "would-clear: discarded"));
     }
 

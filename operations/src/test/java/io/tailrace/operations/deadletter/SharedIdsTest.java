@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that rows with the same id each keep their own dead letter. */
 @RealParts
-@SuppressWarnings("NullAway.Init") // by beforeEach
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class SharedIdsTest {
 
     private static final String ID = Tables.id(1);

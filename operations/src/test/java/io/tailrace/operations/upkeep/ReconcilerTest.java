@@ -48,6 +48,8 @@ class ReconcilerTest {
 
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Rhythm SCHEDULE =
+            new Rhythm(Duration.ZERO, Duration.ofMillis(500), Duration.ofMinutes(15), NEVER, NEVER);
 
     /** Matches a {@code wake} control message in the WAL. */
     private static final Pattern WAKE =
@@ -95,11 +97,7 @@ class ReconcilerTest {
         begun(stack, tables);
         write(tables, topics.rawCommands(), Duration.ofMinutes(20));
         try (Connection worker = stack.connect();
-                Upkeep upkeep = new Upkeep(
-                        tables.config,
-                        new Rhythm(Duration.ZERO, Duration.ofMillis(500), Duration.ofMinutes(15), NEVER, NEVER),
-                        registry,
-                        Clock.systemUTC())) {
+                Upkeep upkeep = new Upkeep(tables.config, SCHEDULE, registry, Clock.systemUTC())) {
             worker.setAutoCommit(false);
             worker.createStatement()
                     .execute("SELECT FROM tailrace.internal_command WHERE id = '" + id(0x23) + "' FOR UPDATE");
@@ -111,9 +109,7 @@ class ReconcilerTest {
             });
             assertThat(gauge("overdue.rows")).isEqualTo(5);
             assertThat(gauge("oldest.overdue.age")).isBetween(3_500.0, 3_900.0);
-            assertThat(wakes(stack, tables))
-                    .as("the router is lagging")
-                    .isEmpty();
+            assertThat(wakes(stack, tables)).as("the router is lagging").isEmpty();
 
             // The router catches up. Later records and transaction markers, even deleted ones, are not lag.
             tables.expire(topics.rawCommands());
@@ -148,11 +144,7 @@ class ReconcilerTest {
         passed(stack, tables, 0);
         // The first and third records are in flight; the second is finished.
         write(tables, due, Duration.ofMinutes(20), row(0x30, "busy"), row(0x33, "other"), row(0x34, null));
-        try (Upkeep upkeep = new Upkeep(
-                        tables.config,
-                        new Rhythm(Duration.ZERO, Duration.ofMillis(500), Duration.ofMinutes(15), NEVER, NEVER),
-                        registry,
-                        Clock.systemUTC());
+        try (Upkeep upkeep = new Upkeep(tables.config, SCHEDULE, registry, Clock.systemUTC());
                 Tables.Reading engine = tables.reading()) {
             upkeep.start();
             await().atMost(PATIENCE).until(() -> gauge("lagging") == 1);
@@ -211,11 +203,7 @@ class ReconcilerTest {
 
         passedDeliveries(stack, config, 0);
         write(tables, names.retry("billing"), Duration.ofMinutes(20));
-        try (Upkeep upkeep = new Upkeep(
-                config,
-                new Rhythm(Duration.ZERO, Duration.ofMillis(500), Duration.ofMinutes(15), NEVER, NEVER),
-                registry,
-                Clock.systemUTC())) {
+        try (Upkeep upkeep = new Upkeep(config, SCHEDULE, registry, Clock.systemUTC())) {
             upkeep.start();
             await().atMost(PATIENCE).until(() -> gauge("lagging") == 1);
             assertThat(gauge("overdue.rows")).isEqualTo(6);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which rows and dead letters retention deletes. */
 @RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class RetentionTest {
 
     private static final String AS_BEFORE_THE_UPGRADE = "DELETE FROM tailrace.dated_event";
@@ -49,13 +50,8 @@ class RetentionTest {
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Stack stack;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private Tables tables;
-
-    @SuppressWarnings("NullAway.Init") // by beforeEach
     private ParkedRows parked;
 
     @BeforeEach
