@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An executor in a process of its own, to be killed or stopped. Arguments: see {@code KilledExecutorTest.child}. */
+/** Runs an executor in a child JVM that tests kill or suspend. See {@code KilledExecutorTest.child} for the arguments. */
 final class ChildExecutor {
 
     private ChildExecutor() {}
@@ -34,7 +34,7 @@ final class ChildExecutor {
                 Handlers.of(
                         Effects.handler("ship", command -> {
                             System.out.println("in the handler");
-                            // Work that takes a while.
+                            // Simulates slow work.
                             if (never.await(millis, TimeUnit.MILLISECONDS)) {
                                 throw new AssertionError();
                             }

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** An executor with an external handler in a process of its own. Arguments: see {@code ExternalTest.child}. */
+/** Runs an executor with an external handler in a child JVM. See {@code ExternalHandlerTest.child} for the arguments. */
 final class ChildExternal {
 
     private ChildExternal() {}
@@ -40,7 +40,7 @@ final class ChildExternal {
         }
     }
 
-    /** A call that takes no notice of an interrupt. */
+    /** Returns a handler whose HTTP call ignores interrupts. */
     static ExternalHandler calling(String url) {
         return new ExternalHandler() {
             @Override

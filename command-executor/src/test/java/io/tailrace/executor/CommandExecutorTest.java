@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of one command, on a real database and a real broker. */
+/** Tests each outcome of a single command against a real database and broker. */
 @RealParts
 class CommandExecutorTest {
 
@@ -46,7 +46,7 @@ class CommandExecutorTest {
     }
 
     @Test
-    void failsTwiceThenSucceedsAndEveryReleaseIsAnswered(Stack stack) throws Exception {
+    void retriesUntilSuccessAndRepliesToEveryDispatch(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(Effects.handler("ship", command -> {
@@ -72,7 +72,7 @@ class CommandExecutorTest {
                         .doesNotContainKeys("tailrace-error-stack", "tailrace-reason");
                 assertThat(shop.row(id)).containsEntry("status", "PENDING").containsEntry("attempts", "" + failure);
                 assertThat(shop.effects(id)).isZero();
-                // Released before it is due: the executor waits for the rest of the time, which is less than a second.
+                // Dispatched less than a second early, so the executor waits locally.
                 shop.release(shop.answerRecordsTo(id, failure).get(failure - 1));
             }
             assertThat(shop.awaitStatus(id, "COMPLETED"))
@@ -87,7 +87,7 @@ class CommandExecutorTest {
     }
 
     @Test
-    void poisonDiesWithItsWholeTrailAndIsAnnounced(Stack stack) throws Exception {
+    void exhaustedRetriesPublishDeadLetterWithErrorDetails(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.handler("ship", command -> Result.failure("never")));
             UUID id = shop.due("ship", "o-1");
@@ -107,14 +107,14 @@ class CommandExecutorTest {
                     .containsEntry("last_error", "Failure: never");
             shop.awaitCount("SELECT count(*) FROM tailrace.internal_command WHERE announced_at IS NOT NULL", 1);
             assertThat(shop.effects(id)).isZero();
-            // With its head dead the key goes on.
+            // A dead head no longer blocks the key.
             UUID next = shop.due("other", "o-1");
             assertThat(shop.awaitStatus(next, "DEAD")).containsEntry("reason", "handler-missing");
         }
     }
 
     @Test
-    void terminalFailuresDieAtOnceEachWithItsReason(Stack stack) throws Exception {
+    void permanentFailuresBecomeDeadLettersWithoutRetry(Stack stack) throws Exception {
         record Order(@Nullable String customer) {}
         try (Shop shop = Shop.open(stack)) {
             shop.executor(
@@ -174,7 +174,7 @@ class CommandExecutorTest {
     }
 
     @Test
-    void whatIsNotDueRunsLaterAndWhatWasCancelledNever(Stack stack) throws Exception {
+    void defersEarlyCommandsAndSkipsCancelledOnes(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.succeeding("ship"));
             UUID cancelled = shop.insert("ship", "o-1");
@@ -211,7 +211,7 @@ class CommandExecutorTest {
     }
 
     @Test
-    void aRowThatIsNotVisibleYetIsWaitedForAndOneThatNeverWasIsGone(Stack stack) throws Exception {
+    void waitsForUncommittedRowAndReportsRolledBackRowAsGone(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.succeeding("ship"));
             try (Connection open = stack.connect();
@@ -229,7 +229,7 @@ class CommandExecutorTest {
                         .containsEntry("tailrace-reason", "row-gone")
                         .containsEntry(
                                 "tailrace-error-message", "the row is not in its table; its transaction is aborted");
-                // The key of the one that is gone goes on; the other one still waits.
+                // The key of the rolled-back row continues, while the uncommitted row still waits.
                 UUID next = shop.due("ship", "o-2");
                 shop.awaitStatus(next, "COMPLETED");
                 assertThat(shop.allAnswers()).hasSize(1);
@@ -241,9 +241,9 @@ class CommandExecutorTest {
         }
     }
 
-    /** The end of a transaction has an offset, which retention deletes like that of a record. */
+    /** A transaction marker has an offset, which retention deletes like that of a record. */
     @Test
-    void aPartitionThatRetentionHasEmptiedIsReadOn(Stack stack) throws Exception {
+    void resumesPartitionEmptiedByRetention(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             DueTopics topics = new DueTopics(shop);
             CommandExecutor first = shop.executor(Effects.succeeding("ship"));

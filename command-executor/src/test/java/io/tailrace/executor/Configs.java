@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Configurations for tests: two partitions, short waits. */
+/** Builds executor test configurations with two partitions and short timeouts. */
 public final class Configs {
 
     static final RetryPolicy QUICK = new RetryPolicy(Duration.ofMillis(200), Duration.ofSeconds(1), 3);
@@ -41,8 +41,7 @@ public final class Configs {
                 new Namespace(namespace),
                 new SourceConfig(
                         "127.0.0.1", postgresPort, database, "postgres", Secret.of(""), "disable", TableNames.DEFAULT),
-                // A member that was killed is noticed soon, and one that only has to wait for a processor is not taken
-                // for it.
+                // Short enough to detect a killed member quickly, long enough for an overloaded machine.
                 new KafkaConfig(kafka, Map.of("session.timeout.ms", "3000", "heartbeat.interval.ms", "500")),
                 new TopicsConfig(2, 1, 1, true, 1 << 20, Duration.ofDays(14)),
                 new EngineConfig(

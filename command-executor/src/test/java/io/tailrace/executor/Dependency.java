@@ -16,17 +16,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.IntFunction;
 
-/** An HTTP server that does what it is told with each request, and remembers them. */
+/** A local HTTP server that records requests and sends scripted responses. */
 final class Dependency implements AutoCloseable {
 
-    /** As they came; headers under the names that the server gives them. */
+    /** A received request, with header names as normalized by the JDK server. */
     record Request(Map<String, String> headers, String body) {
         String key() {
             return Objects.requireNonNull(headers.get("Idempotency-key"));
         }
     }
 
-    /** What it says. */
     interface Answer {
         void to(HttpExchange exchange) throws Exception;
     }
@@ -35,7 +34,7 @@ final class Dependency implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** @param answers by the number of the request, from 1 */
+    /** @param answers maps the request number, starting at 1, to its response */
     Dependency(IntFunction<Answer> answers) {
         try {
             server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

@@ -16,7 +16,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** The partitions that executors of commands read, as transactions and retention leave them. */
+/** Simulates transaction markers and retention on the topics of due commands. */
 final class DueTopics {
 
     private final Shop shop;
@@ -25,7 +25,7 @@ final class DueTopics {
         this.shop = shop;
     }
 
-    /** Each partition ends with the marker of a transaction, as it does behind what a router has written. */
+    /** Ends each partition with a transaction marker, as a transactional router does. */
     void endTransactions() throws Exception {
         Map<String, Object> settings = ClientSettings.producer(shop.config.kafka());
         settings.put("transactional.id", shop.config.namespace().value() + ".test");
@@ -40,7 +40,7 @@ final class DueTopics {
         }
     }
 
-    /** Whether nothing is left to read, markers included. */
+    /** Whether the group has committed the end offset of every partition. */
     boolean areRead() throws Exception {
         try (Admin admin = shop.stack.admin()) {
             Map<TopicPartition, OffsetAndMetadata> stands = admin.listConsumerGroupOffsets(Intake.group(shop.config))
@@ -52,7 +52,7 @@ final class DueTopics {
         }
     }
 
-    /** As retention does when nothing is new. */
+    /** Deletes all records, as retention does on an idle topic. */
     void deleteRecords() throws Exception {
         try (Admin admin = shop.stack.admin()) {
             admin.deleteRecords(ends().keySet().stream()
@@ -62,7 +62,7 @@ final class DueTopics {
         }
     }
 
-    /** Commits for the group, which has no members, where it would stand if it had not read the last markers. */
+    /** Rewinds the inactive group to just before the last marker of each partition. */
     void standBeforeMarkers() throws Exception {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         ends().forEach((partition, end) -> offsets.put(partition, new OffsetAndMetadata(end - 1)));

@@ -7,17 +7,16 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.Set;
 
-/** Handlers whose effects are counted in a table. */
+/** Test handlers that record each run as a row of the {@code effect} table. */
 final class Effects {
 
     private Effects() {}
 
-    /** What a handler does after its effect is written. */
     interface Then {
         Result end(CommandContext command) throws Exception;
     }
 
-    /** Writes one row for the command, then does what it is told. */
+    /** Returns a handler that writes its effect and then runs the callback. */
     static CommandHandler handler(String name, Then then) {
         return new CommandHandler() {
             @Override

@@ -46,7 +46,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What stands around a handler of events, on a real database and a real broker. The test is the router. */
+/** Tests role checks, validation, interceptors, upcasting and pausing for event handlers. The test acts as the router. */
 @RealParts
 class EventPipelineTest {
 
@@ -54,7 +54,7 @@ class EventPipelineTest {
 
     record Numbered(int n) {}
 
-    /** Needs a role, and a payload that is read and checked. */
+    /** A handler that requires a role and validates its payload. */
     private record Guarded(
             ConcurrentLinkedQueue<String> seen,
             String event,
@@ -101,7 +101,7 @@ class EventPipelineTest {
         }
     }
 
-    /** A shop with a subscription. */
+    /** An executor fixture with a {@code billing} subscription. */
     private static final class Billing implements AutoCloseable {
 
         final Shop shop;
@@ -140,7 +140,7 @@ class EventPipelineTest {
             return id;
         }
 
-        /** In a topic that holds nothing else yet. */
+        /** Sends a backdated event. The topic must be empty. */
         UUID comesTo(String where, String name, Duration ago) throws Exception {
             UUID id = comesTo(where, name);
             ConsumerRecord<byte[], byte[]> now =
@@ -184,7 +184,7 @@ class EventPipelineTest {
             }
         }
 
-        /** As its lane does when it has heard that the event is to run. */
+        /** Redelivers the event as its lane would. */
         void release(UUID id, String name) throws SQLException {
             String turn = text("SELECT turn FROM tailrace.delivery WHERE hold IS NULL AND event_id = '" + id + "'");
             Map<HeaderName, String> released = Map.of(
@@ -202,7 +202,7 @@ class EventPipelineTest {
     }
 
     @Test
-    void whatStandsFurtherOutAnswersFirst(Stack stack) throws Exception {
+    void runsRoleCheckThenValidationThenInterceptors(Stack stack) throws Exception {
         try (Billing billing = new Billing(stack)) {
             EventInterceptor own = (event, next) -> {
                 billing.seen.add("own of " + event.subscription() + " " + event.name());
@@ -219,7 +219,7 @@ class EventPipelineTest {
                             .add(new Guarded(billing.seen, "shop.*", Optional.empty(), Set.of("admin", "owner"), 1))
                             .add(own));
             Map<HeaderName, String> byAdmin = Map.of(HeaderName.CE_USERROLES, "clerk,admin");
-            // Its payload would be refused as well: the role comes first.
+            // The payload is invalid too, but the role is checked first.
             UUID forbidden = billing.comes("shop.forbidden", byAdmin);
             billing.await(forbidden, "DEAD turn=1 attempts=1 hold= reason=rejected");
             assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + forbidden + "'"))
@@ -235,18 +235,20 @@ class EventPipelineTest {
             UUID allowed = billing.comes("shop.allowed", byAdmin);
             billing.await(allowed, "COMPLETED");
             assertThat(billing.seen).containsExactly("checked", "own of billing shop.allowed", "handled 1 1");
-            assertThat(billing.shop.effects(allowed)).as("of the own one too").isEqualTo(2);
+            assertThat(billing.shop.effects(allowed))
+                    .as("effects of handler and interceptor")
+                    .isEqualTo(2);
 
             UUID vetoed = billing.comes("shop.vetoed", byAdmin);
             billing.await(vetoed, "DEAD");
             assertThat(billing.shop.effects(refused) + billing.shop.effects(forbidden) + billing.shop.effects(vetoed))
-                    .as("taken back with what stands within")
+                    .as("effects of rejected events are rolled back")
                     .isZero();
         }
     }
 
     @Test
-    void aRangeOfVersionsIsUpcastToTheOneOfTheType(Stack stack) throws Exception {
+    void upcastsOlderVersionsToHandlerVersion(Stack stack) throws Exception {
         try (Billing billing = new Billing(stack)) {
             billing.executor(
                     MissingConfig.DEFAULT,
@@ -258,7 +260,7 @@ class EventPipelineTest {
                                     1,
                                     payload -> ((ObjectNode) payload)
                                             .put("n", payload.get("n").intValue() + 40)))
-                            // Of a command that is called like the event.
+                            // A command upcaster of the same name must not apply.
                             .add(Upcaster.of("shop.shipped", 1, payload -> {
                                 throw new IllegalStateException("not of the event");
                             })));
@@ -269,13 +271,13 @@ class EventPipelineTest {
             UUID third = billing.comes("shop.shipped", Map.of(HeaderName.CE_EVENTVERSION, "3"));
             billing.await(third, "COMPLETED");
             assertThat(billing.seen)
-                    .as("the second one is of the version that is wanted, and what it has is not upcast")
+                    .as("the second event already has the target version and is not upcast")
                     .containsExactly("checked", "handled 2 41", "checked", "checked", "handled 3 1");
         }
     }
 
     @Test
-    void anUnreadablePayloadIsDeadAtOnceAndItsValueIsNowhere(Stack stack) throws Exception {
+    void unreadablePayloadBecomesDeadLetterWithoutLeakingValues(Stack stack) throws Exception {
         record Named(String n, @Nullable Integer missing) {
             Named {
                 if (missing == null) {
@@ -298,7 +300,7 @@ class EventPipelineTest {
     }
 
     @Test
-    void aSubscriptionThatIsPausedWholeWaitsThroughRestartsAndIsWoken(Stack stack) throws Exception {
+    void pausedSubscriptionStaysPausedAcrossRestartUntilResumed(Stack stack) throws Exception {
         try (Billing billing = new Billing(stack)) {
             stack.execute("SELECT tailrace.pause_events('billing')", "SELECT tailrace.pause_commands('shop.other')");
             CommandExecutor first =
@@ -313,7 +315,7 @@ class EventPipelineTest {
 
             stack.execute("SELECT tailrace.resume_events('billing')");
             billing.await(id, "PENDING turn=2 attempts=0 hold= ");
-            // That commands of this name are paused is nothing to events.
+            // Pausing commands of the same name does not affect events.
             billing.await(later, "PENDING turn=2 attempts=0 hold= ");
             billing.release(id, "shop.paid");
             billing.release(later, "shop.other");
@@ -324,7 +326,7 @@ class EventPipelineTest {
         }
     }
 
-    /** Also: what is left in a topic that no route names any more is handled. */
+    /** Also checks that events remaining in a topic that is no longer routed are handled. */
     @Test
     void changedRoutesAreFollowedWithoutARestart(Stack stack) throws Exception {
         try (Billing billing = new Billing(stack)) {
@@ -352,7 +354,7 @@ class EventPipelineTest {
     }
 
     @Test
-    void whatHasNoHandlerOrIsSwitchedOffWaitsForAnExecutorThatHandlesIt(Stack stack) throws Exception {
+    void eventWithMissingOrDisabledHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
         try (Billing billing = new Billing(stack)) {
             CommandExecutor old = billing.executor(
                     new MissingConfig(MissingHandler.WAIT, Map.of("shop.closed", "the port is closed")),

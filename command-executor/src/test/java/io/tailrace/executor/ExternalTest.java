@@ -31,20 +31,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 
-/** What an external handler does happens at least once, by one worker at a time, and an outage of it or of a worker is bounded. */
+/** Tests that external handlers run at least once, on one worker at a time, and recover from hangs and crashes. */
 @RealParts
 class ExternalTest {
 
-    /** For a process to start and to join its group. */
+    /** Time for a child JVM to start and join its group. */
     private static final Duration CHILD = Duration.ofMinutes(2);
 
-    /** What a handler does. */
     private interface Body {
         Result run(ExternalContext command) throws Exception;
     }
 
     @Test
-    void aRunKeepsItsRowPastTheLeaseAndNobodyElseRunsIt(Stack stack) throws Exception {
+    void renewedLeaseKeepsOtherWorkersOut(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, lease(Duration.ofSeconds(2)))) {
             AtomicInteger now = new AtomicInteger();
             List<Integer> together = new CopyOnWriteArrayList<>();
@@ -69,13 +68,13 @@ class ExternalTest {
             assertThat(shop.count("SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"))
                     .as("no transaction is open")
                     .isZero();
-            // The record again, and as a lane would send it: to other workers, of this and of another executor.
+            // Duplicate records, direct and redelivered, reach other workers of both executors.
             shop.executor(shop.config, meters, slow);
             shop.due(id, "call", null, 0);
             shop.redelivered(id, "call", null, 0, "1:0");
             shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 2);
             String first = shop.row(id).get("claimed_until");
-            // Renewed at least three times: the first lease is long over.
+            // Wait for at least three renewals, well past the initial lease.
             shop.awaitCount(
                     "SELECT count(*) FROM tailrace.internal_command WHERE claimed_until > '" + first
                             + "'::timestamptz + interval '2 seconds'",
@@ -97,7 +96,7 @@ class ExternalTest {
     }
 
     @Test
-    void laterRowsOfItsKeyWaitBehindIt(Stack stack) throws Exception {
+    void runningCallBlocksLaterRowsOfSameKey(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, lease(Duration.ofSeconds(30)))) {
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch done = new CountDownLatch(1);
@@ -126,7 +125,7 @@ class ExternalTest {
     }
 
     @Test
-    void failuresUseAttemptsAndWhatCannotBeTriedDoesNot(Stack stack) throws Exception {
+    void failureUsesAttemptButUnavailabilityDoesNot(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, lease(Duration.ofSeconds(30)))) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
@@ -178,7 +177,7 @@ class ExternalTest {
     }
 
     @Test
-    void aRunThatTakesNoNoticeOfItsTimeoutDoesNotKeepItsRow(Stack stack) throws Exception {
+    void handlerThatIgnoresTimeoutLosesLease(Stack stack) throws Exception {
         ExecutorConfig config = Configs.withTimeout(Duration.ofMillis(200)).with(Duration.ofSeconds(2), Map.of());
         try (Shop shop = Shop.open(stack, config)) {
             CountDownLatch answered = new CountDownLatch(1);
@@ -200,7 +199,7 @@ class ExternalTest {
 
                 @Override
                 public Result call(ExternalContext command) {
-                    // As in a read of a socket.
+                    // Like a blocking socket read.
                     awaitUninterruptibly(answered);
                     return Result.success();
                 }
@@ -238,13 +237,13 @@ class ExternalTest {
             try {
                 latch.await();
             } catch (InterruptedException ignored) {
-                // That is what it is for.
+                // Ignored on purpose.
             }
         }
     }
 
     @Test
-    void aStopGivesItBackAndUsesNoAttempt(Stack stack) throws Exception {
+    void shutdownReleasesLeaseWithoutUsingAttempt(Stack stack) throws Exception {
         ExecutorConfig config = new ExecutorConfig(
                         4, Configs.QUICK, Map.of(), Duration.ofSeconds(60), MissingHandler.DEAD, Duration.ofMillis(300))
                 .with(Duration.ofMinutes(5), Map.of());
@@ -268,9 +267,9 @@ class ExternalTest {
         }
     }
 
-    /** The lease is five minutes long: nobody waits for it, because its owner knows that the handler has not begun. */
+    /** The owner knows that the handler has not started, so it need not wait for the five-minute lease to expire. */
     @Test
-    void aClaimOfWhichNobodyHeardIsGivenBack(Stack stack) throws Exception {
+    void releasesLeaseWhenCommitResponseIsLost(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, lease(Duration.ofMinutes(5)));
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             Trouble.slowCommits(stack, "NEW.claim_token IS NOT NULL");
@@ -291,7 +290,7 @@ class ExternalTest {
     }
 
     @Test
-    void theRowOfAKilledWorkerIsTakenOverWithOneAttempt(Stack stack) throws Exception {
+    void takeoverFromKilledWorkerUsesOneAttempt(Stack stack) throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         try (Shop shop = Shop.open(stack, lease(Duration.ofSeconds(3)));
                 Dependency dependency =
@@ -307,7 +306,7 @@ class ExternalTest {
             }
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             shop.executor(shop.config, meters, ChildExternal.calling(dependency.url()));
-            // It does not know whether the effect has happened: nothing is called before the attempt is used.
+            // The outcome of the first call is unknown, so an attempt is counted before the next call.
             assertThat(shop.answersTo(id, 1).get(0))
                     .containsEntry("tailrace-kind", "failed")
                     .containsEntry("tailrace-attempt", "1")
@@ -326,7 +325,7 @@ class ExternalTest {
     }
 
     @Test
-    void whatAStoppedWorkerComesToAfterItsLeaseIsNotWritten(Stack stack) throws Exception {
+    void discardsResultOfSuspendedWorkerAfterLeaseExpires(Stack stack) throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CountDownLatch second = new CountDownLatch(1);
         try (Shop shop = Shop.open(stack, lease(Duration.ofSeconds(2)));
@@ -343,7 +342,7 @@ class ExternalTest {
             assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-error-class", "ClaimExpired");
             shop.release(shop.answerRecordsTo(id, 1).get(0));
             shop.awaitUntil(() -> dependency.requests.size() == 2);
-            // Now it is another worker's, whose call is under way; the first one's succeeds.
+            // The first call succeeds while another worker holds the lease.
             first.countDown();
             child.resume();
             child.awaitLine("fenced", Shop.PATIENCE);

@@ -44,13 +44,13 @@ import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.MDC;
 
-/** The two ways of an event to its handler, in both orders and at the same time. The test is the router. */
+/** Tests events that reach a handler through both the fast path and Kafka, in either order or concurrently. */
 @RealParts
 class FastPathTest {
 
     private static final String BILLING = "billing";
 
-    /** Writes its effect, and then waits, fails or succeeds as the test wants it for this event. */
+    /** Writes its effect, then blocks, fails or succeeds as configured for the event. */
     private static final class Billing implements EventHandler {
 
         final Map<UUID, CountDownLatch> entered = new ConcurrentHashMap<>();
@@ -91,7 +91,7 @@ class FastPathTest {
         }
     }
 
-    /** A shop with a subscription, an executor of it, and the fast path of an application. */
+    /** A running subscription executor and a fast path that share one handler. */
     private static final class Two implements AutoCloseable {
 
         final Billing billing = new Billing();
@@ -146,7 +146,7 @@ class FastPathTest {
             shop.awaitMeter(meters, "tailrace.executor.processed", "outcome", outcome, times);
         }
 
-        /** Whoever handles this event waits in its handler from now on. */
+        /** Makes the handler block on this event. */
         void hold(UUID id) {
             billing.leaves.put(id, new CountDownLatch(1));
             billing.entered.put(id, new CountDownLatch(1));
@@ -183,7 +183,7 @@ class FastPathTest {
     }
 
     @Test
-    void whicheverComesSecondDoesNothing(Stack stack) throws Exception {
+    void secondDeliveryIsDeduplicatedOnEitherPath(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID fastFirst = two.publish(null);
             assertThat(two.dispatch(fastFirst).outcome()).isEqualTo(Outcome.HANDLED);
@@ -201,7 +201,7 @@ class FastPathTest {
                 assertThat(two.shop.effects(id)).isEqualTo(1);
                 assertThat(two.shop.count("SELECT count(*) FROM tailrace.internal_command WHERE command_name = 'caused-"
                                 + id + "' AND causation_id = '" + id + "'"))
-                        .as("what it scheduled, once")
+                        .as("commands scheduled by the handler")
                         .isEqualTo(1);
             }
             assertThat(two.text("SELECT min(note) FROM effect WHERE command = '" + fastFirst + "'"))
@@ -215,7 +215,7 @@ class FastPathTest {
     }
 
     @Test
-    void ofTwoAtTheSameTimeOneRuns(Stack stack) throws Exception {
+    void concurrentDeliveriesRunHandlerOnce(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID fastFirst = two.publish(null);
             two.hold(fastFirst);
@@ -241,7 +241,7 @@ class FastPathTest {
     }
 
     @Test
-    void aFailureLeavesNothingAndUsesNoAttempt(Stack stack) throws Exception {
+    void failureRollsBackAndUsesNoAttempt(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID id = two.publish(null);
             two.billing.failing.add(id);
@@ -251,7 +251,7 @@ class FastPathTest {
             assertThat(two.row(id)).isEqualTo("none");
             assertThat(two.shop.effects(id)).isZero();
 
-            // The subscription's own failure is what counts, and from then on the event is the subscription's.
+            // Only a failure in the subscription counts. After it, the fast path skips the event.
             two.comes(id);
             two.awaitOutcome("failed", 1);
             assertThat(two.row(id)).isEqualTo("PENDING turn=1 attempts=1");
@@ -269,13 +269,13 @@ class FastPathTest {
             two.comes(next);
             two.awaitOutcome("completed", 1);
             assertThat(two.text("SELECT max(attempt)::text FROM effect WHERE command = '" + next + "'"))
-                    .as("the first attempt, as if nothing had been before")
+                    .as("the fast path failure did not count as an attempt")
                     .isEqualTo("1");
         }
     }
 
     @Test
-    void anEventWhoseNameIsHeldIsLeftToTheSubscription(Stack stack) throws Exception {
+    void leavesPausedEventToSubscription(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID id = two.publish(null);
             stack.execute("SELECT tailrace.pause_events('billing', 'shop.ordered')");
@@ -286,9 +286,9 @@ class FastPathTest {
         }
     }
 
-    /** As an application does that stops: its thread has to hear of it. */
+    /** An application that shuts down relies on the interrupt flag. */
     @Test
-    void anInterruptOfTheCallersThreadEndsTheDispatchAndIsHandedBack(Stack stack) throws Exception {
+    void interruptAbortsDispatchAndPreservesFlag(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID running = two.publish(null);
             UUID next = two.publish(null);
@@ -304,12 +304,12 @@ class FastPathTest {
             caller.interrupt();
             assertThat(isInterrupted.get(1, TimeUnit.MINUTES)).isTrue();
             assertThat(dispatched).extracting(Dispatched::outcome).containsExactly(Outcome.FAILED, Outcome.FAILED);
-            assertThat(two.shop.effects(next)).as("not begun").isZero();
+            assertThat(two.shop.effects(next)).as("the next event did not run").isZero();
         }
     }
 
     @Test
-    void whatTheCallersThreadLogsIsNotTouched(Stack stack) throws Exception {
+    void preservesCallerMdc(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID id = two.publish(null);
             MDC.put("request", "r-1");
@@ -321,13 +321,13 @@ class FastPathTest {
             }
             assertThat(two.billing.logged)
                     .containsEntry("rowId", id.toString())
-                    .as("the handler logs nothing of its caller")
+                    .as("the handler does not inherit the caller's MDC")
                     .doesNotContainKey("request");
         }
     }
 
     @Test
-    void whatIsCommittedIsHandledThoughItsConnectionIsLostThen(Stack stack) throws Exception {
+    void reportsHandledWhenConnectionIsLostAfterCommit(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID id = two.publish(null);
             DataSource losing = proxy(
@@ -339,7 +339,6 @@ class FastPathTest {
         }
     }
 
-    /** The server ends its session as soon as it has committed. */
     private static Connection lostByItsCommit(Connection real, Stack stack) {
         return proxy(Connection.class, (proxy, method, arguments) -> {
             Object result;
@@ -361,7 +360,7 @@ class FastPathTest {
     }
 
     @Test
-    void whatItIsNotForIsRefusedOrLeftAlone(Stack stack) throws Exception {
+    void rejectsOrSkipsIneligibleEventsAndSubscriptions(Stack stack) throws Exception {
         try (Two two = new Two(stack)) {
             UUID keyed = two.publish("order-7");
             UUID unkeyed = two.publish(null);
@@ -370,7 +369,7 @@ class FastPathTest {
                     .hasMessageContaining(keyed.toString())
                     .hasMessageContaining("ordering key")
                     .hasMessageContaining("overtake");
-            assertThat(two.row(unkeyed)).as("nothing was begun").isEqualTo("none");
+            assertThat(two.row(unkeyed)).as("no event ran").isEqualTo("none");
 
             try (Connection connection = two.database.getConnection()) {
                 connection.setAutoCommit(false);

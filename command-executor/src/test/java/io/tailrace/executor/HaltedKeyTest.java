@@ -16,11 +16,10 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A key stops at a dead command of a name that says so, whatever it died of and whoever has heard of it. */
+/** Tests that a dead command with the {@code halt-key} policy stops its ordering key, for any reason of failure. */
 @RealParts
 class HaltedKeyTest {
 
-    /** Of two names on a key only one stops it. */
     private static final ExecutorConfig LEDGER_HALTS = Configs.executor(4)
             .with(new DeadLetterPolicy(
                     OnDeadLetter.CONTINUE,
@@ -33,7 +32,7 @@ class HaltedKeyTest {
     };
 
     @Test
-    void onlyTheNamesThatSaySoStopTheirKeysAndWhatTheRouterGivesUpDoesToo(Stack stack) throws Exception {
+    void onlyConfiguredNamesStopKeyForAnyDeadLetterReason(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, LEDGER_HALTS)) {
             shop.executor(HANDLERS);
             UUID note = shop.due("note", "k");
@@ -43,7 +42,7 @@ class HaltedKeyTest {
                     .containsEntry("tailrace-kind", "dead")
                     .doesNotContainKey("tailrace-halts");
 
-            // Nobody stands behind it when it dies.
+            // No row is queued after this one when it fails.
             UUID ledger = shop.due("ledger", "k");
             shop.awaitStatus(ledger, "DEAD");
             assertThat(shop.row(ledger)).containsEntry("halts", "t");
@@ -55,12 +54,12 @@ class HaltedKeyTest {
                     .containsEntry("tailrace-behind", ledger.toString())
                     .doesNotContainKey("tailrace-halts");
             assertThat(shop.answersTo(third, 1).get(0))
-                    .as("for a lane that is too long")
+                    .as("the router needs the flag if the lane overflows")
                     .containsEntry("tailrace-kind", "behind")
                     .containsEntry("tailrace-halts", "true");
             assertThat(shop.effects(second)).isZero();
 
-            // The turn fence words the death once more, from the row.
+            // A record with an old revision makes the executor rebuild the reply from the row.
             shop.redelivered(ledger, "ledger", "k", 0, "1:0");
             assertThat(shop.answersTo(ledger, 2).get(1))
                     .containsEntry("tailrace-kind", "dead")
@@ -81,14 +80,12 @@ class HaltedKeyTest {
             shop.release(shop.answerRecordsTo(second, 1).get(0));
             shop.awaitStatus(second, "COMPLETED");
 
-            // Whatever it dies of: buried without having been seen by a handler, for the lack of one,
+            // Other reasons: rejected by the router, and a missing handler.
             UUID buried = shop.insert("ledger", "buried");
             shop.bury(buried, "ledger", "buried", "lane-overflow");
             UUID unhandled = shop.due("no-handler", "unhandled");
             UUID unkeyed = shop.due("ledger", null);
-            // in the hands of an external handler that is not heard of any more, or having ended its process with its
-            // last
-            // attempt.
+            // An expired external lease, and a crash during the last attempt.
             UUID expired = shop.insert("ledger", "expired");
             UUID killer = shop.insert("ledger", "killer");
             stack.execute(
@@ -109,9 +106,9 @@ class HaltedKeyTest {
         }
     }
 
-    /** Killed between the stamp and its record: the table says it, whether or not anybody has heard. */
+    /** The table alone stops the key; the router has received no reply. */
     @Test
-    void aKeyStopsAtADeathOfWhichNobodyWasTold(Stack stack) throws Exception {
+    void keyStopsWhenExecutorIsKilledBetweenStampAndReply(Stack stack) throws Exception {
         ExecutorConfig all = Configs.executor(4).with(DeadLetterPolicy.of(OnDeadLetter.HALT_KEY));
         try (Shop shop = Shop.open(stack, all)) {
             stack.execute(

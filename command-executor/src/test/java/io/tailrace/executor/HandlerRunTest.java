@@ -19,12 +19,12 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 
-/** What a handler may do and what it is given, on a real database and a real broker. */
+/** Tests the connection, timeout and context that a command handler receives. */
 @RealParts
 class HandlerRunTest {
 
     @Test
-    void theTransactionIsNotTheHandlersToEnd(Stack stack) throws Exception {
+    void handlerCannotEndTransaction(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             ConcurrentLinkedQueue<String> refusals = new ConcurrentLinkedQueue<>();
             ConcurrentLinkedQueue<Connection> kept = new ConcurrentLinkedQueue<>();
@@ -64,8 +64,7 @@ class HandlerRunTest {
                         return Result.success();
                     }),
                     Effects.handler("around", command -> {
-                        // The driver's own: the claim is gone with its transaction, and the handler is told what it
-                        // did.
+                        // Committing on the unwrapped connection loses the claim, which is reported as a failure.
                         command.connection().unwrap(Connection.class).commit();
                         return Result.success();
                     }),
@@ -105,7 +104,7 @@ class HandlerRunTest {
     }
 
     @Test
-    void aHandlerThatOutlastsItsTimeoutUsesAnAttemptAndStopsNobodyElse(Stack stack) throws Exception {
+    void timeoutUsesAttemptAndDoesNotBlockOtherKeys(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofMillis(500)))) {
             CountDownLatch never = new CountDownLatch(1);
             shop.executor(
@@ -159,7 +158,7 @@ class HandlerRunTest {
             assertThat(command.origin().tenantId()).isEqualTo("acme");
             assertThat(command.origin().userRoles()).isEqualTo("clerk,admin");
             assertThat(command.origin().causationId())
-                    .as("of whoever scheduled it")
+                    .as("the causation id stored when the command was scheduled")
                     .isEqualTo("k-1");
             assertThat(command.version()).isEqualTo(2);
             assertThat(command.headers()).containsExactly(Map.entry("channel", "web"));
@@ -176,7 +175,7 @@ class HandlerRunTest {
     }
 
     @Test
-    void aSuccessorUnderTheSameDedupKeyIsScheduledByTheRunItself(Stack stack) throws Exception {
+    void handlerCanScheduleSuccessorWithSameDedupKey(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.handler("tick", command -> {
                 command.commands()

@@ -26,14 +26,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Names that do not run for now, on a real database and a real broker. The test is the lane: it releases what was woken. */
+/**
+ * Tests command names that are paused by an operator, a missing handler or the circuit breaker. The test acts as the
+ * router and dispatches resumed rows.
+ */
 @RealParts
 class HoldsTest {
 
     private static final String HELD = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'ship'";
 
     @Test
-    void aPausedNameWaitsThroughRestartsAndRunsInOrderWhenItIsResumed(Stack stack) throws Exception {
+    void pauseSurvivesRestartAndResumeKeepsOrder(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             stack.execute("SELECT tailrace.pause_commands('ship', 'ops', 'stocktaking')");
             CommandExecutor first = shop.executor(Effects.succeeding("ship"), Effects.succeeding("bill"));
@@ -66,12 +69,12 @@ class HoldsTest {
     }
 
     @Test
-    void aPausedNameIsHeldByExecutorsThatRunAlready(Stack stack) throws Exception {
+    void runningExecutorsNoticePause(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.succeeding("ship"));
             shop.awaitStatus(shop.due("ship", null), "COMPLETED");
             stack.execute("SELECT tailrace.pause_commands('ship')");
-            // It may not have been heard of yet; it is within a second.
+            // The executor polls for pauses once a second.
             shop.awaitUntil(() -> {
                 UUID id = shop.due("ship", null);
                 shop.awaitUntil(() -> !"PENDING".equals(shop.row(id).get("status"))
@@ -82,7 +85,7 @@ class HoldsTest {
     }
 
     @Test
-    void whatCannotBeWrittenDownOfOneNameStopsNoOther(Stack stack) throws Exception {
+    void failedPauseWriteDoesNotAffectOtherNames(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill')");
             CommandHandler down = new CommandHandler() {
@@ -106,7 +109,7 @@ class HoldsTest {
                             .gauge()
                             .value())
                     .isPositive();
-            // What others write is heard of meanwhile, and what is learnt here after it is written down as well.
+            // The executor still reads new pauses and writes its later updates.
             stack.execute("SELECT tailrace.pause_commands('ship')");
             shop.awaitUntil(() -> {
                 UUID id = shop.due("ship", null);
@@ -122,7 +125,7 @@ class HoldsTest {
     }
 
     @Test
-    void whatAnOperatorDoesToAHeldCommandCounts(Stack stack) throws Exception {
+    void cancelAndRunNowApplyToPausedCommands(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             stack.execute("SELECT tailrace.pause_commands('ship')");
             shop.executor(Effects.succeeding("ship"));
@@ -135,7 +138,7 @@ class HoldsTest {
                     "SELECT tailrace.run_command_now('" + hurried + "')");
             release(shop, cancelled);
             release(shop, hurried);
-            // One of them is still of a paused name, and is held anew.
+            // The name is still paused, so the run-now command is paused again.
             shop.awaitUntil(() -> "3".equals(shop.row(hurried).get("turn")));
             assertThat(shop.row(hurried)).containsEntry("hold", "ship").containsEntry("status", "PENDING");
             assertThat(shop.row(cancelled)).containsEntry("hold", null).containsEntry("status", "CANCELLED");
@@ -143,9 +146,9 @@ class HoldsTest {
         }
     }
 
-    /** As a crash between two transactions, or a resume that met a stamp, leaves it. */
+    /** A crash between two transactions, or a resume that races with a stamp, leaves such a row. */
     @Test
-    void aRowThatIsHeldByANameThatIsNotIsWoken(Stack stack) throws Exception {
+    void resumesPausedRowWhoseNameIsNoLongerPaused(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             UUID id = shop.insert("ship", null);
             stack.execute("UPDATE tailrace.internal_command SET turn = 1, place = (1::bigint << 48) + 5, hold = 'ship',"
@@ -159,7 +162,7 @@ class HoldsTest {
     }
 
     @Test
-    void aNameWithoutAHandlerWaitsForAnExecutorThatHasOne(Stack stack) throws Exception {
+    void commandWithoutHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, config(MissingHandler.WAIT, Map.of()))) {
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             CommandExecutor old = shop.executor(shop.config, meters, Effects.succeeding("bill"));
@@ -180,7 +183,7 @@ class HoldsTest {
     }
 
     @Test
-    void whatIsSwitchedOffWaitsForAnExecutorWhereItIsNot(Stack stack) throws Exception {
+    void disabledCommandWaitsForExecutorWhereItIsEnabled(Stack stack) throws Exception {
         ExecutorConfig off = config(MissingHandler.DEAD, Map.of("ship", "the port is closed"));
         try (Shop shop = Shop.open(stack, off)) {
             CommandExecutor closed = shop.executor(Effects.succeeding("ship"));
@@ -204,7 +207,7 @@ class HoldsTest {
     }
 
     @Test
-    void aBrokenNameIsHeldUntilItsProbeGoesWell(Stack stack) throws Exception {
+    void circuitBreakerPausesNameUntilProbeSucceeds(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicBoolean down = new AtomicBoolean(true);
             AtomicInteger runs = new AtomicInteger();
@@ -223,7 +226,7 @@ class HoldsTest {
                             + " AND note = 'carrier is unavailable'",
                     1);
             assertThat(runs.get()).isEqualTo(10);
-            // While it is broken nothing else runs, but for one probe at a time.
+            // While the breaker is open, only probes run, one at a time.
             probes.clear();
             List<UUID> waiting = new ArrayList<>();
             for (int n = 0; n < 5; n++) {
@@ -234,7 +237,7 @@ class HoldsTest {
             }
             UUID probe = awaitProbe(shop);
             release(shop, probe);
-            // It finds the carrier still away: it is held anew, and has used nothing.
+            // The probe fails and is paused again without using an attempt.
             shop.awaitUntil(() -> probes.contains(probe));
             shop.awaitUntil(() -> "ship".equals(shop.row(probe).get("hold")));
             assertThat(shop.row(probe)).containsEntry("attempts", "0");
@@ -255,9 +258,9 @@ class HoldsTest {
         }
     }
 
-    /** A name may break, and its probe be sent, between two looks of the executor to which the probe comes. */
+    /** The breaker may open and send its probe between two polls of the executor that runs the probe. */
     @Test
-    void aProbeCountsThoughItsNameWasNotKnownToBeBroken(Stack stack) throws Exception {
+    void probeClosesBreakerThatExecutorHasNotSeenOpen(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch go = new CountDownLatch(1);
@@ -303,7 +306,7 @@ class HoldsTest {
                 .containsEntry("not_before", "infinity");
     }
 
-    /** As its lane does when it has heard that the row is to run now. */
+    /** Redelivers the row as its lane would. */
     private static void release(Shop shop, UUID id) throws SQLException {
         Map<String, @Nullable String> row = shop.row(id);
         long place = Long.parseLong(Objects.requireNonNull(row.get("place")));

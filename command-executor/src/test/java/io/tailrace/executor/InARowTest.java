@@ -20,13 +20,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rows of a key that one worker runs one after the other do not wait for the disk each. What the server loses in a crash must come again,
- * and what was told must be there.
+ * Tests batches of one key's rows, which commit asynchronously. Rows lost in a database crash must run again, and rows
+ * reported as done must be durable.
  */
 @RealParts
 class InARowTest {
 
-    /** Else it would bring to the disk within a moment what nobody has waited for. */
+    /** Otherwise the WAL writer would flush asynchronous commits almost at once. */
     @BeforeEach
     void letTheWalWriterSleep(Stack stack) throws SQLException {
         stack.execute("ALTER SYSTEM SET wal_writer_delay = '10s'");
@@ -40,7 +40,7 @@ class InARowTest {
     }
 
     @Test
-    void whatACrashTakesBackRunsAgainInItsOrder(Stack stack) throws Exception {
+    void rerunsRowsLostInDatabaseCrashInOrder(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch queued = new CountDownLatch(1);
             CountDownLatch half = new CountDownLatch(1);
@@ -75,7 +75,7 @@ class InARowTest {
     }
 
     @Test
-    void whatIsAnsweredIsOnTheDisk(Stack stack) throws Exception {
+    void rowsReportedAsDoneSurviveDatabaseCrash(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection open = stack.connect()) {
             CountDownLatch queued = new CountDownLatch(1);
@@ -92,7 +92,7 @@ class InARowTest {
                 done.add(id);
                 shop.redelivered(id, "ship", "hot", 0, "1:" + (i + 2));
             }
-            // Nobody knows what becomes of this one, so the row before it is the last that is done.
+            // This row stays uncommitted, so the batch ends before it.
             open.setAutoCommit(false);
             UUID unseen = Shop.insert(open, "ship", "hot");
             shop.redelivered(unseen, "ship", "hot", 0, "1:9", xid(open));
@@ -111,7 +111,7 @@ class InARowTest {
     }
 
     @Test
-    void aRowThatFailsLeavesThoseBeforeItDoneAndThoseBehindItBehind(Stack stack) throws Exception {
+    void failureKeepsEarlierRowsCompletedAndBlocksLaterRows(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch queued = new CountDownLatch(1);
             shop.executor(
@@ -144,9 +144,9 @@ class InARowTest {
         }
     }
 
-    /** The next one of the key is somebody else's turn, who has it for long. */
+    /** Another session takes the key's lock in the middle of the batch and keeps it. */
     @Test
-    void whatIsDoneIsToldThoughTheKeyIsTaken(Stack stack) throws Exception {
+    void reportsCompletedRowsWhenKeyLockIsLost(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection other = stack.connect();
                 Connection watch = stack.connect()) {
@@ -171,7 +171,7 @@ class InARowTest {
                     }),
                     Effects.handler("ship", command -> {
                         if (runs.incrementAndGet() == 3) {
-                            // At once: a worker does not go on for long.
+                            // Spin, because a batch has a short time limit.
                             take.countDown();
                             while (Trouble.count(watch, Trouble.WAITING_FOR_A_KEY) == 0) {
                                 Thread.onSpinWait();

@@ -14,18 +14,18 @@ import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Executors in JVMs of their own that are killed, or stopped and woken too late: each command has its effect once all the same. */
+/** Tests that each command takes effect exactly once when executor JVMs are killed or suspended. */
 @RealParts
 class KilledExecutorTest {
 
-    /** Of those that were suspected the turn has risen. */
+    /** Ignores the revision, which is raised for crash suspects. */
     private static final String ALL_CLEAN =
             "SELECT count(*) FROM tailrace.internal_command WHERE attempts = 0 AND last_error IS NULL"
                     + " AND status = 'COMPLETED'";
 
     @Test
     @Tag("ci")
-    void executorsAreKilledAgainAndAgain(Stack stack) throws Exception {
+    void repeatedKillsKeepEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         int commands = 400;
         try (Shop shop = Shop.open(stack)) {
             Map<String, List<String>> wanted = new HashMap<>();
@@ -38,7 +38,8 @@ class KilledExecutorTest {
             }
             for (int kill = 1; kill <= 3; kill++) {
                 try (ChildJvm child = child(shop, 10)) {
-                    // Of a suspect that is killed at its run a failure remains, and nobody here releases it.
+                    // Kill after isolation has ended: a killed suspect would wait for a retry that this test never
+                    // dispatches.
                     child.awaitLine("ran " + (60 + 15 * kill), Shop.PATIENCE);
                     child.kill();
                 }
@@ -55,31 +56,31 @@ class KilledExecutorTest {
     }
 
     @Test
-    void anExecutorIsStoppedPastEveryTimeoutAndRunsOn(Stack stack) throws Exception {
+    void executorResumedAfterAllTimeoutsCommitsNothing(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofMillis(500)))) {
             UUID id = shop.due("ship", "o-1");
             UUID next = shop.due("ship", "o-1");
             try (ChildJvm child = child(shop, 400)) {
                 child.awaitLine("in the handler", Shop.PATIENCE);
                 child.pause();
-                // The transaction of the stopped one ends by its own limit, and then the key runs on elsewhere.
+                // The suspended executor's transaction times out, and the key continues on the new executor.
                 shop.executor(Effects.succeeding("ship"));
                 shop.awaitStatus(id, "COMPLETED");
                 shop.awaitStatus(next, "COMPLETED");
                 child.resume();
-                // Its transaction is gone, and with it what its handler wrote.
+                // The handler's writes were rolled back with the transaction.
                 child.awaitLine("lost 1", Shop.PATIENCE);
             }
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(shop.effects(next)).isEqualTo(1);
-            // The next owner could not know why the first one was silent: it was suspected, and lost nothing by it.
+            // The new owner ran the row as a crash suspect, and refunded the attempt.
             assertThat(shop.row(id)).containsEntry("attempts", "0").containsEntry("last_error", null);
         }
     }
 
-    /** Stopped between the commit of a death and its answer, and woken when all has gone on without it. */
+    /** The executor is suspended between stamping a row dead and replying, and resumes after the row was replayed. */
     @Test
-    void anAnswerThatWasOvertakenIsNotSent(Stack stack) throws Exception {
+    void dropsStaleReply(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             stack.execute(
                     "CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS"
@@ -94,7 +95,7 @@ class KilledExecutorTest {
                 shop.awaitStatus(id, "DEAD");
                 shop.executor(Effects.succeeding("reject"));
                 assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-kind", "dead");
-                // Not while its death is being noted.
+                // Retry, because the row is locked while its dead letter is marked as published.
                 shop.awaitCount("SELECT count(*) WHERE tailrace.requeue_command('" + id + "') = 'OK'", 1);
                 shop.redelivered(id, "reject", "o-1", 2, "1:0");
                 shop.awaitStatus(id, "COMPLETED");
@@ -102,7 +103,7 @@ class KilledExecutorTest {
                 child.resume();
                 child.awaitLine("outdated", Shop.PATIENCE);
                 shop.awaitAllPassed();
-                // Done may be said twice, for one is as true as the other.
+                // A duplicate done reply is harmless.
                 assertThat(shop.answersTo(id, 2))
                         .extracting(answer -> answer.get("tailrace-kind"))
                         .startsWith("dead", "done")

@@ -17,18 +17,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Whoever has a row has it for a time that ends by itself, and whoever loses it undoes nothing of what others did. */
+/** Tests that a row runs once when its worker is suspended, loses its connection or loses its partition. */
 @RealParts
 class LeaseTest {
 
-    /** The handler timeout: a claim ends 5 s later at the latest. */
+    /** A claim expires at most 5 s after this. */
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
-    /** Of a claim, of the group's session, and a machine that has other things to do. */
+    /** Covers claim expiry, the group's session timeout and a loaded machine. */
     private static final Duration SHORT = Duration.ofSeconds(25);
 
     @Test
-    void aKeyOfAWorkerThatIsStoppedForEverRunsOnElsewhere(Stack stack) throws Exception {
+    void keyOfSuspendedWorkerContinuesOnAnotherExecutor(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.withTimeout(TIMEOUT))) {
             UUID id = shop.due("ship", "o-1");
             UUID next = shop.due("ship", "o-1");
@@ -50,7 +50,7 @@ class LeaseTest {
     }
 
     @Test
-    void aConnectionThatIsDroppedWithoutAWordIsLostAndTheRowRunsAgain(Stack stack) throws Exception {
+    void rerunsRowAfterSilentlyDroppedConnection(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.withTimeout(TIMEOUT));
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             TailraceConfig through = Configs.of(
@@ -89,7 +89,7 @@ class LeaseTest {
     }
 
     @Test
-    void aPartitionThatIsTakenAwayWhileAHandlerRunsLetsItEndAndRunsNothingTwice(Stack stack) throws Exception {
+    void revocationLetsRunningHandlersFinishWithoutDuplicates(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch inHandlers = new CountDownLatch(4);
             CountDownLatch go = new CountDownLatch(1);
@@ -113,7 +113,7 @@ class LeaseTest {
                 elsewhere.incrementAndGet();
                 return Result.success();
             }));
-            // The new owner has met the rows that run; a partition that was given back in order is under no suspicion.
+            // The new owner finds the running rows locked. A cleanly released partition has no crash suspects.
             shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 1);
             go.countDown();
             for (int i = 0; i < 4; i++) {

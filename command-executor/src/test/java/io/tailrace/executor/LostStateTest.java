@@ -17,7 +17,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-/** Keys keep their order and go on after Kafka or the database has lost state. */
+/** Tests that keys stay in order and make progress after a topic is recreated or a failover loses commits. */
 @RealParts
 class LostStateTest {
 
@@ -47,7 +47,7 @@ class LostStateTest {
 
     /** After a failover the row's revision is lower than that of both records. */
     @Test
-    void twoRecordsOfOneRowAreStampedBehindAFailure(Stack stack) throws Exception {
+    void duplicateRecordsOfOneRowAreBlockedByEarlierFailure(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             UUID head = shop.insert("bill", "o-1");
             UUID twice = shop.insert("bill", "o-1");
@@ -68,7 +68,7 @@ class LostStateTest {
         return Long.parseLong(Objects.requireNonNull(shop.row(id).get("place")));
     }
 
-    /** Also resets the group's offsets, as the refusal of the next start tells an operator to. */
+    /** Also resets the group's offsets, as the startup error instructs an operator to do. */
     private static void recreateCommandsTopic(Shop shop) throws Exception {
         String topic = shop.config.topicNames().commands();
         String group = Intake.group(shop.config);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** SQLSTATE 42501 in a handler: a missing grant is for an operator, a refused row is the row's own failure. */
+/** Tests SQLSTATE 42501 in a handler: a missing grant waits for an operator, while a policy violation uses an attempt. */
 @RealParts
 class MissingPrivilegeTest {
 

@@ -22,12 +22,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A key keeps its order, and uses only the attempts that are its own, whatever fails and whoever works on it. */
+/** Tests that the commands of a key stay in order across failures and rebalances, and that blocked rows use no attempts. */
 @RealParts
 class OrderTest {
 
     @Test
-    void whatIsQueuedBehindAFailedRowComesBackBehindAndRunsAfterIt(Stack stack) throws Exception {
+    void failedRowBlocksQueuedRowsUntilItCompletes(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             Semaphore go = new Semaphore(0);
             AtomicBoolean failing = new AtomicBoolean(true);
@@ -41,7 +41,7 @@ class OrderTest {
             for (int i = 0; i < 5; i++) {
                 ids.add(shop.due("ship", "o-1"));
             }
-            // Another key is not touched by it.
+            // Other keys are unaffected.
             shop.awaitStatus(shop.due("other", "o-2"), "COMPLETED");
             go.release(100);
             List<ConsumerRecord<byte[], byte[]>> answers = shop.answers(5);
@@ -59,7 +59,7 @@ class OrderTest {
                         .containsEntry("tailrace-behind", ids.get(0).toString())
                         .containsEntry("tailrace-attempt", "0");
             }
-            // Released too soon, and in the wrong order: the guard, not the lane, keeps the order.
+            // Dispatch out of order: the claim enforces the order even if the lane does not.
             shop.release(shop.answerRecordsTo(ids.get(4), 1).get(0));
             assertThat(shop.answersTo(ids.get(4), 2).get(1))
                     .containsEntry("tailrace-kind", "behind")
@@ -78,7 +78,7 @@ class OrderTest {
     }
 
     @Test
-    void aCommandThatIsPutOffLeavesItsLaneAndItsKeyGoesOn(Stack stack) throws Exception {
+    void rescheduledCommandLeavesLaneAndUnblocksKey(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicBoolean failing = new AtomicBoolean(true);
             shop.executor(
@@ -91,8 +91,7 @@ class OrderTest {
             UUID payment = shop.due("pay", "o-1");
             shop.awaitStatus(payment, "COMPLETED");
 
-            // What the lane sends when it hears of it: the row is not there any more, and the lane is told so at the
-            // turn that it knows.
+            // The lane dispatches the rescheduled row, and gets a done reply at the lane's own revision.
             shop.redelivered(reminder, "remind", "o-1", 2, place);
             assertThat(shop.answersTo(reminder, 2).get(1))
                     .containsEntry("tailrace-kind", "done")
@@ -102,7 +101,7 @@ class OrderTest {
                     .containsEntry("status", "PENDING")
                     .containsEntry("turn", "3")
                     .containsEntry("place", null);
-            // When its time has come it is like any other.
+            // From now on it is an ordinary scheduled command.
             shop.due(reminder, "remind", "o-1", 3);
             assertThat(shop.answersTo(reminder, 3).get(2)).containsEntry("tailrace-kind", "early");
             shop.awaitAllPassed();
@@ -110,7 +109,7 @@ class OrderTest {
     }
 
     @Test
-    void theFirstFailsWhileTheSecondWaitsForTheLock(Stack stack) throws Exception {
+    void duplicateWaitingForLockDoesNotRerunFailedRow(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch inHandler = new CountDownLatch(1);
             CountDownLatch fail = new CountDownLatch(1);
@@ -125,7 +124,7 @@ class OrderTest {
             UUID first = shop.due("ship", "o-1");
             UUID second = shop.due("ship", "o-1");
             inHandler.await();
-            // The same row and turn once more, by the other topic and so by another worker, as after a rebalance.
+            // A duplicate on the other topic reaches another worker, as after a rebalance.
             shop.redelivered(first, "ship", "o-1", 0, "1:0");
             shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 2);
             fail.countDown();
@@ -133,7 +132,7 @@ class OrderTest {
             assertThat(shop.row(first)).containsEntry("attempts", "1").containsEntry("turn", "1");
             assertThat(runs).hasValue(1);
             assertThat(shop.row(second)).containsEntry("attempts", "0").containsEntry("turn", "1");
-            // Both say the same of the first row; the lane drops the second of them.
+            // Both workers send the same reply; the lane drops the duplicate.
             assertThat(Shop.idsOf(answers, Kind.FAILED)).containsExactly(first.toString(), first.toString());
             assertThat(answers.stream()
                             .filter(answer -> Shop.isAbout(answer, first))
@@ -145,7 +144,7 @@ class OrderTest {
     }
 
     @Test
-    void partitionsMoveWhileHandlersFail(Stack stack) throws Exception {
+    void rebalanceDuringFailuresKeepsOrder(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             List<String> keys = List.of("a", "b", "c", "d");
             CountDownLatch inHandler = new CountDownLatch(keys.size());
@@ -199,7 +198,7 @@ class OrderTest {
     }
 
     @Test
-    void stampedButNotSentIsSentAgainAndNotRunAgain(Stack stack) throws Exception {
+    void rereadRecordRepeatsReplyWithoutRunningHandler(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
@@ -221,7 +220,7 @@ class OrderTest {
             shop.answersTo(waits, 1);
             shop.answersTo(dead, 1);
             shop.awaitStatus(done, "COMPLETED");
-            // What the next owner reads when the last one died after its stamp: the same records.
+            // The next owner rereads these records if the previous one crashed after stamping.
             shop.due(waits, "fails", "o-1", 0);
             shop.due(dead, "refuses", "o-2", 0);
             shop.due(done, "ship", "o-3", 0);
@@ -251,9 +250,9 @@ class OrderTest {
         }
     }
 
-    /** A requeue is DEAD → PENDING in the row with a higher turn; what comes back carries it. */
+    /** A requeue changes the row from DEAD to PENDING and raises its revision. */
     @Test
-    void aRequeuedRowRunsAtItsNewTurnAndItsOldTurnDoesNot(Stack stack) throws Exception {
+    void requeuedRowRunsOnlyAtNewRevision(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicBoolean mended = new AtomicBoolean();
             shop.executor(
@@ -261,7 +260,7 @@ class OrderTest {
             UUID id = shop.due("ship", "o-1");
             ConsumerRecord<byte[], byte[]> dead = shop.answerRecordsTo(id, 1).get(0);
             mended.set(true);
-            // Not while its death is being noted.
+            // Retry, because the row is locked while its dead letter is marked as published.
             shop.awaitCount("SELECT count(*) WHERE tailrace.requeue_command('" + id + "') = 'OK'", 1);
             assertThat(shop.row(id)).containsEntry("status", "PENDING").containsEntry("turn", "2");
             shop.release(dead);

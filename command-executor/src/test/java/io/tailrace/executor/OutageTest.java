@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 import org.slf4j.LoggerFactory;
 
-/** An outage is not a failure: it uses no attempt, makes no effect twice, and ends by itself. */
+/** Tests that the executor recovers from database and broker outages without using attempts or duplicating effects. */
 @RealParts
 class OutageTest {
 
@@ -45,7 +45,7 @@ class OutageTest {
                     + " AND status = 'COMPLETED'";
 
     @Test
-    void aKilledBackendUsesNoAttempt(Stack stack) throws Exception {
+    void killedBackendUsesNoAttempt(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
@@ -76,9 +76,9 @@ class OutageTest {
         }
     }
 
-    /** Somebody else's session takes all of it: the handler is the first to meet that, and then every claim. */
+    /** Another session fills the lock table. The handler fails first, and then every claim. */
     @Test
-    void aFullLockTableUsesNoAttempt(Stack stack) throws Exception {
+    void fullLockTableUsesNoAttempt(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection greedy = stack.connect()) {
             AtomicInteger runs = new AtomicInteger();
@@ -94,7 +94,7 @@ class OutageTest {
                 return Result.success();
             }));
             UUID id = shop.due("ship", "o-1");
-            // Between two claims that fail, a look at the database may say so for want of a connection.
+            // Between failed claims, the health detail may report a missing connection instead.
             shop.awaitUntil(() -> executor.health().state() == Health.State.WAITING
                     && executor.health().detail().contains("shared memory"));
             greedy.close();
@@ -104,9 +104,9 @@ class OutageTest {
         }
     }
 
-    /** No outage: nobody else meets it. */
+    /** This is not an outage, because other statements succeed. */
     @Test
-    void aHandlerThatAloneIsOutOfDiskSpaceUsesItsAttempts(Stack stack) throws Exception {
+    void diskFullInOnlyOneHandlerUsesAttempt(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CommandExecutor executor = shop.executor(
                     Effects.handler("report", command -> {
@@ -123,7 +123,7 @@ class OutageTest {
     }
 
     @Test
-    void aDatabaseThatIsReadOnlyIsWaitedForAndItsConnectionsAreNotKept(Stack stack) throws Exception {
+    void waitsForReadOnlyDatabaseAndReplacesConnections(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CommandExecutor executor = shop.executor(Effects.succeeding("ship"));
             shop.awaitStatus(shop.due("ship", "o-1"), "COMPLETED");
@@ -135,7 +135,7 @@ class OutageTest {
             shop.due(id, "ship", "o-1", 0);
             shop.awaitUntil(() -> executor.health().state() == Health.State.WAITING
                     && executor.health().detail().contains("read-only"));
-            // New sessions write again, those that were opened meanwhile do not.
+            // Only new sessions become writable again.
             stack.execute(
                     "SET default_transaction_read_only = off",
                     "ALTER DATABASE " + stack.database() + " RESET default_transaction_read_only");
@@ -146,7 +146,7 @@ class OutageTest {
     }
 
     @Test
-    void aForgottenTransactionThatStopsAKeyIsNamed(Stack stack) throws Exception {
+    void logsPidOfTransactionThatBlocksKey(Stack stack) throws Exception {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.executor.run");
         log.start();
@@ -171,9 +171,9 @@ class OutageTest {
         }
     }
 
-    /** "Feature not supported" is a statement's failure, though pools take it for a broken connection. */
+    /** SQLSTATE 0A000 is a statement error, but HikariCP treats it as a broken connection. */
     @Test
-    void aStatementThatIsNotSupportedUsesAnAttemptAndTheNextOneGetsAnotherConnection(Stack stack) throws Exception {
+    void featureNotSupportedUsesAttemptAndReplacesConnection(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.executor(1))) {
             Set<Integer> backends = ConcurrentHashMap.newKeySet();
             shop.executor(Effects.handler("ship", command -> {
@@ -200,7 +200,7 @@ class OutageTest {
     }
 
     @Test
-    void theDatabaseRestartsInTheMiddle(Stack stack) throws Exception {
+    void databaseRestartKeepsEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch half = new CountDownLatch(60);
             CommandExecutor executor = shop.executor(Effects.handler("ship", command -> {
@@ -237,7 +237,7 @@ class OutageTest {
     }
 
     @Test
-    void theBrokerIsAwayWhenARowFails(Stack stack) throws Exception {
+    void sendsFailureReplyAfterBrokerOutage(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CountDownLatch inHandler = new CountDownLatch(1);
             CountDownLatch go = new CountDownLatch(1);
@@ -266,7 +266,7 @@ class OutageTest {
     }
 
     @Test
-    void aStopFinishesOrGivesBackAndUsesNoAttempt(Stack stack) throws Exception {
+    void shutdownFinishesOrRollsBackRowsWithoutUsingAttempts(Stack stack) throws Exception {
         ExecutorConfig config = new ExecutorConfig(
                 4, Configs.QUICK, Map.of(), Duration.ofSeconds(60), MissingHandler.DEAD, Duration.ofMillis(300));
         try (Shop shop = Shop.open(stack, config)) {
@@ -307,7 +307,7 @@ class OutageTest {
                         .containsEntry("attempts", "0")
                         .containsEntry("turn", "0");
             }
-            // The next one finds them where they were left.
+            // The next executor runs the unfinished rows.
             shop.executor(Effects.succeeding("sleeps"), Effects.succeeding("queries"), Effects.succeeding("finishes"));
             shop.awaitCount(ALL_CLEAN, 4);
             assertThat(shop.count("SELECT count(*) FROM effect")).isEqualTo(4);
@@ -315,7 +315,7 @@ class OutageTest {
     }
 
     @Test
-    void aHandlerThatIsMissingMayBeWaitedFor(Stack stack) throws Exception {
+    void missingHandlerUsesNoAttemptWithWaitPolicy(Stack stack) throws Exception {
         ExecutorConfig config = new ExecutorConfig(
                 4, Configs.QUICK, Map.of(), Duration.ofSeconds(10), MissingHandler.WAIT, Duration.ofSeconds(1));
         try (Shop shop = Shop.open(stack, config)) {
@@ -330,7 +330,7 @@ class OutageTest {
     }
 
     @Test
-    void executorsWithDifferentHandlersAreTold(Stack stack) throws Exception {
+    void detectsExecutorsWithDifferentHandlers(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Admin admin = stack.admin();
                 HandlerSets sets = new HandlerSets(
@@ -350,13 +350,13 @@ class OutageTest {
     }
 
     @Test
-    void aFirstStartThatWasKilledGoesOnAndAGroupThatHadBegunAndHasNoOffsetRefuses(Stack stack) throws Exception {
+    void resumesInterruptedFirstStartButRefusesLostOffset(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             String group = shop.config
                     .namespace()
                     .executorGroup(Topics.COMMANDS, shop.config.source().name());
             String commands = shop.config.topicNames().commands();
-            // As a first start leaves it that was killed before its offsets were committed.
+            // Simulate a first start that was killed before committing its offsets.
             shop.operation("begun/" + group + "/" + commands, "beginning");
             CommandExecutor first = shop.executor(Effects.succeeding("ship"));
             shop.awaitStatus(shop.due("ship", "o-1"), "COMPLETED");

@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 
-/** What stands around a handler, on a real database and a real broker. */
+/** Tests role checks, validation, interceptors, upcasting and identity isolation for command handlers. */
 @RealParts
 class PipelineTest {
 
     record Numbered(int n) {}
 
-    /** Needs a role, and a payload that is read and checked. */
+    /** A handler that requires a role and validates its payload. */
     private record Guarded(ConcurrentLinkedQueue<String> seen, String name, Set<String> roles, int wanted)
             implements PayloadHandler<Numbered> {
 
@@ -69,7 +69,7 @@ class PipelineTest {
     }
 
     @Test
-    void whatStandsFurtherOutAnswersFirst(Stack stack) throws Exception {
+    void runsRoleCheckThenValidationThenInterceptors(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
             CommandInterceptor own = (command, next) -> {
@@ -84,7 +84,7 @@ class PipelineTest {
                             .add(new Guarded(seen, "refused", Set.of("admin"), 7))
                             .add(new Guarded(seen, "allowed", Set.of("admin", "owner"), 1))
                             .add(own));
-            // Its payload would be refused as well: the role comes first.
+            // The payload is invalid too, but the role is checked first.
             UUID forbidden = shop.due("forbidden", null);
             assertThat(shop.answersTo(forbidden, 1).get(0))
                     .containsEntry("tailrace-kind", "dead")
@@ -102,13 +102,15 @@ class PipelineTest {
             UUID allowed = shop.due("allowed", null);
             shop.awaitStatus(allowed, "COMPLETED");
             assertThat(seen).containsExactly("checked", "own", "handled 1");
-            assertThat(shop.effects(allowed)).as("of the own one too").isEqualTo(2);
+            assertThat(shop.effects(allowed))
+                    .as("effects of handler and interceptor")
+                    .isEqualTo(2);
             assertThat(shop.effects(refused) + shop.effects(forbidden)).isZero();
         }
     }
 
     @Test
-    void anOwnOneIsTakenBackWithWhatStandsWithinIt(Stack stack) throws Exception {
+    void failureRollsBackInterceptorAndHandlerWrites(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             CommandInterceptor writes = (command, next) -> {
                 Effects.write(command, "before");
@@ -138,7 +140,7 @@ class PipelineTest {
     }
 
     @Test
-    void aRangeOfVersionsIsUpcastToTheOneOfTheType(Stack stack) throws Exception {
+    void upcastsOlderVersionsToHandlerVersion(Stack stack) throws Exception {
         record Shipment(@Nullable Integer number) {}
         try (Shop shop = Shop.open(stack)) {
             ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
@@ -177,7 +179,7 @@ class PipelineTest {
     }
 
     @Test
-    void anUnreadablePayloadIsDeadAtOnceAndItsValueIsNowhere(Stack stack) throws Exception {
+    void unreadablePayloadBecomesDeadLetterWithoutLeakingValues(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             start(
                     shop,
@@ -197,12 +199,12 @@ class PipelineTest {
         }
     }
 
-    /** One worker, one thread, one connection as a rule: what stays behind of one row would be seen by the next. */
+    /** With a single worker, rows share a thread and usually a connection, so leftover state would be visible. */
     @Test
-    void oneRowsIdentityNeverAnswersForTheNext(Stack stack) throws Exception {
+    void identityDoesNotLeakToNextRow(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.executor(1))) {
             ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
-            // A client of the application's own, made once.
+            // An application's long-lived client.
             TailraceClient own = TailraceClient.builder()
                     .origin(RunningCommand.originOr(() -> Origin.NONE))
                     .build();
@@ -233,7 +235,7 @@ class PipelineTest {
                 ids.add(insert(shop, user));
                 users.add(user);
             }
-            // And one on behalf of nobody.
+            // Add a command without a user.
             ids.add(insert(shop, null));
             for (UUID id : ids) {
                 shop.due(id, "act", null, 0);
@@ -264,13 +266,13 @@ class PipelineTest {
                     .isEqualTo(2);
             assertThat(shop.count("SELECT count(*) FROM tailrace.outbox e JOIN tailrace.internal_command c"
                             + " ON e.causation_id = c.id::text AND e.user_id IS NOT DISTINCT FROM c.user_id"))
-                    .as("each by the command that wrote it")
+                    .as("each event has the user of the command that published it")
                     .isEqualTo(8);
         }
     }
 
     @Test
-    void aSettingThatWouldOutlastItsRowIsRefused(Stack stack) throws Exception {
+    void rejectsSessionLevelSetting(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             shop.executor(Effects.handler("sets", command -> {
                 try (Statement statement = command.connection().createStatement()) {

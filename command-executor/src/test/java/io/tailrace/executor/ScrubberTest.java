@@ -34,7 +34,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Rows are said to be done on the retry topics, as router and operators say it. */
+/** Tests erasing secrets from finished rows. The test writes the {@code done} records that trigger it. */
 @RealParts
 class ScrubberTest {
 
@@ -44,7 +44,7 @@ class ScrubberTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
-    void whatIsDoneIsScrubbedOnceItCanBeSeenAndTheLagTellsWhatIsNot(Stack stack) throws Exception {
+    void scrubsFinishedRowsOnceVisibleAndReportsLag(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection writer = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
@@ -77,7 +77,7 @@ class ScrubberTest {
                 scrubber.start();
                 shop.awaitUntil(() -> lag() > 1);
                 assertThat(has(stack, done))
-                        .as("it does not wait for one that is not visible")
+                        .as("an uncommitted row does not delay the others")
                         .isFalse();
                 writer.commit();
                 shop.awaitUntil(() -> !has(stack, unseen));
@@ -102,9 +102,9 @@ class ScrubberTest {
         }
     }
 
-    /** What the router says of a row that it gives up may quote it. */
+    /** The router's error message may quote the row. */
     @Test
-    void whatIsWrittenDownOfABuriedCommandHidesItsSecrets(Stack stack) throws Exception {
+    void redactsErrorOfCommandRejectedByRouter(Stack stack) throws Exception {
         RedactConfig channel =
                 new RedactConfig(Map.of(), Map.of("*", List.of("headers.channel")), RedactConfig.Scrub.NEVER);
         try (Shop shop = Shop.open(stack)) {
@@ -120,7 +120,7 @@ class ScrubberTest {
     }
 
     @Test
-    void aDatabaseThatIsDownIsWaitedForAndTheLagGrows(Stack stack) throws Exception {
+    void reportsGrowingLagWhileDatabaseIsDown(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 KafkaProducer<byte[], byte[]> router =
                         new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
@@ -147,9 +147,9 @@ class ScrubberTest {
         }
     }
 
-    /** A trigger or a constraint may want the value; an application may hold the row for hours. Neither is an outage. */
+    /** A constraint may require the value, or an application may lock the row for hours. Neither is an outage. */
     @Test
-    void oneRowThatCannotBeScrubbedHoldsUpNoOther(Stack stack) throws Exception {
+    void unscrubbableRowDoesNotBlockOthers(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection application = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
@@ -159,7 +159,7 @@ class ScrubberTest {
             UUID locked = event(stack, "sales.locked");
             UUID behind = event(stack, "sales.behind");
             UUID full = event(stack, "sales.full");
-            // As one that is too large for what is left of the disk.
+            // Simulate a row that is too large for the remaining disk space.
             stack.execute(
                     "CREATE FUNCTION full_up() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$",
                     "CREATE TRIGGER full_up BEFORE UPDATE ON tailrace.outbox FOR EACH ROW"
@@ -195,9 +195,8 @@ class ScrubberTest {
         }
     }
 
-    /** What its handler has done is done, and uses no attempt. */
     @Test
-    void aCommandThatCannotBeScrubbedIsCompletedAllTheSame(Stack stack) throws Exception {
+    void commandCompletesEvenIfScrubIsRejected(Stack stack) throws Exception {
         RedactConfig secrets = new RedactConfig(Map.of(), Map.of("*", List.of("n")), RedactConfig.Scrub.ON_DONE);
         try (Shop shop = Shop.open(stack)) {
             stack.execute("ALTER TABLE tailrace.internal_command ADD CHECK (payload->>'n' IS NOT NULL) NOT VALID");
@@ -210,9 +209,9 @@ class ScrubberTest {
         }
     }
 
-    /** DETAIL of the server quotes the row, cut short: whoever looks for the secret would not find it whole. */
+    /** The server's DETAIL quotes a truncated row, in which masking could miss part of a secret. */
     @Test
-    void whatTheDatabaseSaysOfARefusedRowDoesNotQuoteIt(Stack stack) throws Exception {
+    void storedConstraintErrorOmitsRowContent(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             stack.execute("ALTER TABLE tailrace.internal_command ADD CHECK (status <> 'COMPLETED') NOT VALID");
             shop.executor(Effects.succeeding("charge"));
@@ -225,7 +224,7 @@ class ScrubberTest {
         }
     }
 
-    /** With the topics of a router. */
+    /** Also creates the router's topics. */
     private static TailraceConfig withSecrets(Shop shop) {
         try (Admin admin = shop.stack.admin()) {
             new TopicKeeper(admin, shop.stack.bootstrapServers(), true)
@@ -257,7 +256,7 @@ class ScrubberTest {
                 .build();
     }
 
-    /** All in one partition, and so in one poll. */
+    /** Uses a single partition, so that the records arrive in one poll. */
     private static void say(KafkaProducer<byte[], byte[]> router, TailraceConfig config, String x, Headers headers) {
         router.send(new ProducerRecord<>(
                 config.topicNames().retry(x),

@@ -1,5 +1,7 @@
 package io.tailrace.executor;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.ClientSettings;
@@ -42,8 +44,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database with commands and a table of effects, and the topics around an executor; the test is the router: it writes due records as the router
- * would, and reads the answers.
+ * Test fixture that sets up the schema and topics for executors and stands in for the router. It writes due records,
+ * reads replies, and counts handler runs in an {@code effect} table.
  */
 final class Shop implements AutoCloseable {
 
@@ -79,7 +81,7 @@ final class Shop implements AutoCloseable {
         return new Shop(stack, executor);
     }
 
-    /** Starts an executor that is closed with the shop. */
+    /** Starts an executor that is closed with this fixture. */
     CommandExecutor executor(CommandHandler... handlers) {
         return executor(config, new SimpleMeterRegistry(), handlers);
     }
@@ -95,7 +97,7 @@ final class Shop implements AutoCloseable {
         return executor;
     }
 
-    /** A committed row, and the record that says that it is due. */
+    /** Inserts a command and sends its due record. */
     UUID due(String name, @Nullable String key) throws SQLException {
         UUID id = insert(name, key);
         due(id, name, key, 0);
@@ -124,7 +126,7 @@ final class Shop implements AutoCloseable {
         }
     }
 
-    /** A record in {@code <ns>.commands} as the router writes it. */
+    /** Sends a due record to {@code <ns>.commands}. */
     void due(UUID id, String name, @Nullable String key, int turn) {
         due(id, name, key, turn, null);
     }
@@ -141,7 +143,6 @@ final class Shop implements AutoCloseable {
         write(config.topicNames().commands(), id, key, headers.build());
     }
 
-    /** A record in the redelivery topic as the router writes it. */
     void redelivered(UUID id, String name, @Nullable String key, int turn, String place) {
         redelivered(id, name, key, turn, place, null);
     }
@@ -159,7 +160,7 @@ final class Shop implements AutoCloseable {
         write(config.topicNames().redelivery(Topics.COMMANDS), id, key, headers.build());
     }
 
-    /** A record of an event as the router writes it to a destination. */
+    /** Sends an event to a destination topic. */
     void routed(String topic, UUID id, String name, @Nullable String key, Map<HeaderName, String> more) {
         Headers.Builder headers = business(id, name, key).put(HeaderName.SEQ, "1:0");
         more.forEach(headers::put);
@@ -186,7 +187,7 @@ final class Shop implements AutoCloseable {
                         .build());
     }
 
-    /** Sends the row of an answer out again, as its lane would: with the turn and place of the answer. */
+    /** Redelivers a row as its lane would, with the revision and place of the reply. */
     void release(ConsumerRecord<byte[], byte[]> answer) {
         Headers headers = KafkaHeaders.from(answer.headers());
         write(
@@ -199,13 +200,8 @@ final class Shop implements AutoCloseable {
                         .build());
     }
 
-    /** Something to remember, in the operations topic. */
     void operation(String key, String value) {
-        write(
-                config.topicNames().operations(),
-                key.getBytes(java.nio.charset.StandardCharsets.UTF_8),
-                value.getBytes(java.nio.charset.StandardCharsets.UTF_8),
-                Headers.empty());
+        write(config.topicNames().operations(), key.getBytes(UTF_8), value.getBytes(UTF_8), Headers.empty());
     }
 
     private Headers.Builder business(UUID id, String name, @Nullable String key) {
@@ -219,14 +215,10 @@ final class Shop implements AutoCloseable {
     }
 
     private void write(String topic, UUID id, @Nullable String key, Headers headers) {
-        write(
-                topic,
-                (key == null ? id.toString() : key).getBytes(java.nio.charset.StandardCharsets.UTF_8),
-                "{\"n\": 1}".getBytes(java.nio.charset.StandardCharsets.UTF_8),
-                headers);
+        write(topic, (key == null ? id.toString() : key).getBytes(UTF_8), "{\"n\": 1}".getBytes(UTF_8), headers);
     }
 
-    /** As so many calls of {@link #due(UUID, String, String, int)}, in a hurry. */
+    /** Sends many due records without waiting for each acknowledgement. */
     void due(List<UUID> ids, String name, String key) {
         hurry = true;
         ids.forEach(id -> due(id, name, key, 0));
@@ -245,12 +237,12 @@ final class Shop implements AutoCloseable {
         }
     }
 
-    /** The answers so far, once there are at least so many. */
+    /** Waits for a minimum number of replies and returns all of them. */
     List<ConsumerRecord<byte[], byte[]>> answers(int atLeast) {
         return stack.reader().awaitCount(atLeast, PATIENCE, config.topicNames().retry(Topics.COMMANDS));
     }
 
-    /** The answers to one row, once there are at least so many. */
+    /** Waits for a minimum number of replies about one row and returns their headers. */
     List<Map<String, @Nullable String>> answersTo(UUID id, int atLeast) {
         List<Map<String, @Nullable String>> answers = new ArrayList<>();
         answerRecordsTo(id, atLeast).forEach(answer -> answers.add(TopicReader.headers(answer)));
@@ -261,7 +253,7 @@ final class Shop implements AutoCloseable {
         return stack
                 .reader()
                 .await(
-                        atLeast + " answers to " + id,
+                        atLeast + " replies to " + id,
                         read -> read.stream()
                                         .filter(answer -> isAbout(answer, id))
                                         .count()
@@ -277,12 +269,11 @@ final class Shop implements AutoCloseable {
         return id.toString().equals(TopicReader.header(answer, "ce_id"));
     }
 
-    /** Every answer that there is now. */
     List<ConsumerRecord<byte[], byte[]>> allAnswers() {
         return stack.reader().read(config.topicNames().retry(Topics.COMMANDS));
     }
 
-    /** A row, column by column, as text. */
+    /** Returns a command's columns as text, by name. */
     Map<String, @Nullable String> row(UUID id) throws SQLException {
         try (Connection connection = stack.connect();
                 PreparedStatement select =
@@ -342,7 +333,7 @@ final class Shop implements AutoCloseable {
         return count("SELECT count(*) FROM effect WHERE command = '" + id + "'");
     }
 
-    /** Notes of a key's effects, in the order in which they were written. */
+    /** Returns the ids of a key's commands, in the order of their effects. */
     List<String> effectsOf(String key) throws SQLException {
         try (Connection connection = stack.connect();
                 PreparedStatement select =
@@ -358,7 +349,7 @@ final class Shop implements AutoCloseable {
         }
     }
 
-    /** The offsets that the group has committed, as {@code topic-partition} to offset, are at the ends of the topics. */
+    /** Waits until the group's committed offsets are past every due record. */
     void awaitAllPassed() {
         Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(100)).until(this::allPassed);
     }
@@ -378,7 +369,7 @@ final class Shop implements AutoCloseable {
         }
     }
 
-    /** Ids of the answers of a kind, in order. */
+    /** Returns the row ids in the replies of one kind, in order. */
     static List<String> idsOf(List<ConsumerRecord<byte[], byte[]>> answers, Kind kind) {
         return answers.stream()
                 .filter(answer -> kind.text().equals(TopicReader.header(answer, "tailrace-kind")))

@@ -15,17 +15,17 @@ import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** A key whose handler is slow holds up nobody else, and costs whoever comes next no more than its own rows. */
+/** Tests that a slow key does not delay other keys, and that the next partition owner reprocesses only that key's rows. */
 @RealParts
 class SlowHandlersTest {
 
-    /** More than a partition queues. */
+    /** Exceeds the queue limit of a partition. */
     private static final int SLOW = 1_550;
 
     private static final int OTHERS = 120;
 
     @Test
-    void aSlowKeyStopsNoOtherAndWhoComesNextLooksAtItsRowsOnly(Stack stack) throws Exception {
+    void slowKeyDoesNotBlockOthersAndNextOwnerSkipsFinishedRows(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofSeconds(100)))) {
             CountDownLatch go = new CountDownLatch(1);
             CommandExecutor first = shop.executor(
@@ -39,7 +39,7 @@ class SlowHandlersTest {
             for (int i = 0; i < OTHERS; i++) {
                 shop.due("quick", i % 3 == 0 ? null : "k" + i % 50);
             }
-            // All the others are done while the first of the slow ones runs, and nothing is stamped behind that.
+            // The other keys finish while the first slow row runs. The slow key's queued rows are not stamped.
             shop.awaitCount("SELECT count(*) FROM effect", OTHERS);
             assertThat(shop.count("SELECT count(*) FROM tailrace.internal_command WHERE command_name = 'slow'"
                             + " AND (status <> 'PENDING' OR turn <> 0 OR place IS NOT NULL)"))
@@ -54,7 +54,7 @@ class SlowHandlersTest {
                     .atMost(Duration.ofSeconds(120))
                     .until(() -> shop.count("SELECT count(*) FROM effect") == SLOW + OTHERS);
             assertThat(shop.effectsOf("s")).isEqualTo(Shop.texts(slow.toArray(UUID[]::new)));
-            // One row of the key may be known by name only.
+            // The offset metadata may list one finished row, only to identify the key.
             assertThat(Shop.count(meters, "tailrace.executor.processed", "outcome", "settled"))
                     .isLessThanOrEqualTo(1);
             shop.awaitAllPassed();

@@ -33,12 +33,12 @@ import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** A row that ends the process of whoever runs it is found, and ends among the dead letters; the others lose nothing by it. */
+/** Tests that a row that crashes the executor's process becomes a dead letter, while other rows lose no attempts. */
 @RealParts
 class SuspicionTest {
 
     @Test
-    void aRowThatKillsItsWorkerDiesOfItAndTheOthersAreDoneOnce(Stack stack) throws Exception {
+    void crashingRowBecomesDeadLetterAndOthersCompleteOnce(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             Map<String, List<String>> wanted = new HashMap<>();
             UUID poison = null;
@@ -53,7 +53,7 @@ class SuspicionTest {
                 }
             }
             UUID killer = Objects.requireNonNull(poison);
-            // The first death finds it unsuspected; its three attempts are the next ones.
+            // The first crash is not counted. The next three use the row's attempts.
             List<String> attempts = new ArrayList<>();
             AtomicInteger released = new AtomicInteger();
             while (!"3".equals(shop.row(killer).get("attempts"))) {
@@ -68,12 +68,12 @@ class SuspicionTest {
             }
             assertThat(attempts).startsWith("0").endsWith("1", "2", "3");
 
-            // Its dedup_key is taken until somebody who lives says that it is dead.
+            // The row keeps its dedup_key until a surviving executor stamps it dead.
             assertThat(shop.row(killer)).containsEntry("status", "PENDING");
 
             shop.executor(Effects.succeeding("ship"), Effects.succeeding("halt"));
             shop.awaitUntil(() -> shop.row(killer).get("announced_at") != null);
-            // Perhaps twice: its record and its release are two, and the lane drops what it has heard.
+            // The due record and the redelivery may each cause a reply; the lane drops the duplicate.
             assertThat(Shop.idsOf(shop.allAnswers(), Kind.DEAD)).containsOnly(killer.toString());
             assertThat(shop.row(killer))
                     .containsEntry("status", "DEAD")
@@ -96,7 +96,7 @@ class SuspicionTest {
     }
 
     @Test
-    void suspectsRunOneAtATimeAndLoseNothing(Stack stack) throws Exception {
+    void suspectsRunOneAtATimeWithoutLosingAttempts(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack)) {
             UUID stopped = shop.due("ship", "a");
             UUID succeeds = shop.due("ship", "b");
@@ -123,7 +123,7 @@ class SuspicionTest {
             assertThat(inHandler.await(Shop.PATIENCE.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
             first.close();
-            // Stopped in order: it never failed.
+            // A clean shutdown refunds the attempt.
             assertThat(clean(shop.row(stopped)))
                     .isEqualTo(Map.of("status", "PENDING", "attempts", "0", "last_error", ""));
             assertThat(shop.row(stopped)).containsEntry("turn", "1");
@@ -145,7 +145,7 @@ class SuspicionTest {
                     .containsEntry("tailrace-attempt", "1")
                     .containsEntry("tailrace-error-message", "no");
             assertThat(shop.row(fails)).containsEntry("attempts", "1");
-            // What others see of a suspect as long as it runs: it has failed.
+            // While a suspect runs, other sessions see its provisional failure.
             assertThat(seen.get(stopped))
                     .isEqualTo(Map.of(
                             "status",
@@ -157,9 +157,9 @@ class SuspicionTest {
         }
     }
 
-    /** Lost together with its connection, and then not looked at again before the stop: nobody has died of it. */
+    /** The suspect loses its connection and is not claimed again before shutdown. No process crashed. */
     @Test
-    void aSuspectThatWaitsForItsNextLookIsLeftAsItWas(Stack stack) throws Exception {
+    void shutdownRefundsAttemptOfQueuedSuspect(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection other = stack.connect()) {
             UUID id = shop.insert("ship", "a");
@@ -189,8 +189,7 @@ class SuspicionTest {
             go.countDown();
             keyTaken.join();
             shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", busy + 1);
-            // Of the first run it was taken back; of the second it stands, and nobody else gets the dedup_key
-            // meanwhile.
+            // The first run's provisional failure was refunded. The second remains, and the dedup_key stays reserved.
             assertThat(clean(shop.row(id))).containsEntry("status", "PENDING").containsEntry("attempts", "1");
             assertThat(shop.row(id)).containsEntry("turn", "2");
             assertThat(shop.count("SELECT count(*) FROM tailrace.schedule_command('ship', 'once', 'ignore')"
@@ -207,13 +206,12 @@ class SuspicionTest {
         }
     }
 
-    /** The same when the group is rearranged meanwhile: who goes on with it elsewhere finds a row that has not failed. */
     @Test
-    void aSuspectThatGoesToAnotherMemberHasNotFailed(Stack stack) throws Exception {
+    void rebalanceRefundsAttemptOfQueuedSuspect(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 Connection one = stack.connect();
                 Connection other = stack.connect()) {
-            // In one partition and in the other.
+            // One key in each partition.
             Map<UUID, String> keys = new HashMap<>();
             for (int n = 0; keys.size() < 2; n++) {
                 String key = "k" + n;
@@ -265,7 +263,7 @@ class SuspicionTest {
     }
 
     @Test
-    void anAccusationOfWhichNobodyHeardIsTakenBack(Stack stack) throws Exception {
+    void refundsProvisionalFailureWhenCommitResponseIsLost(Stack stack) throws Exception {
         try (Shop shop = Shop.open(stack);
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             UUID id = shop.due("ship", "a");
@@ -299,7 +297,7 @@ class SuspicionTest {
         return clean;
     }
 
-    /** As its lane would. */
+    /** Redelivers the row after each new reply of these kinds, as its lane would. */
     private static void release(Shop shop, UUID id, AtomicInteger released, Set<String> kinds) {
         List<ConsumerRecord<byte[], byte[]>> answers = shop.allAnswers().stream()
                 .filter(answer ->

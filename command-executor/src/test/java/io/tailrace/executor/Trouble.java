@@ -8,21 +8,19 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 
-/** What goes wrong between a worker and its database, at the moment that a test wants. */
+/** Injects lock contention, slow commits and broken connections between a worker and its database. */
 final class Trouble {
 
-    /** How many wait for a key. */
     static final String WAITING_FOR_A_KEY =
             "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND database ="
                     + " (SELECT oid FROM pg_database WHERE datname = current_database())";
 
-    /** How many are held up by {@link #slowCommits}. */
     static final String IN_A_SLOW_COMMIT =
             "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname = current_database()";
 
     private Trouble() {}
 
-    /** Takes a key in the transaction of this connection, as soon as nobody else has it. */
+    /** Waits for an ordering key's advisory lock and holds it until the transaction ends. */
     static void takeKey(Shop shop, Connection connection, String key) {
         try (PreparedStatement lock =
                 connection.prepareStatement("SELECT pg_advisory_xact_lock(tailrace.lock_key('commands', ?, ?))")) {
@@ -42,7 +40,7 @@ final class Trouble {
         }
     }
 
-    /** Commits of changes of commands take two seconds, where the new row is such. */
+    /** Delays by two seconds the commit of any command update that matches the trigger condition. */
     static void slowCommits(Stack stack, String where) throws SQLException {
         stack.execute(
                 "CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS"
@@ -51,7 +49,7 @@ final class Trouble {
                         + " DEFERRED FOR EACH ROW WHEN (" + where + ") EXECUTE FUNCTION slowly()");
     }
 
-    /** The same shop, by a link that can be broken. */
+    /** Returns the fixture's configuration with database connections routed through the proxy. */
     static TailraceConfig through(TcpProxy proxy, Shop shop) {
         return Configs.of(
                 shop.stack.namespace(),

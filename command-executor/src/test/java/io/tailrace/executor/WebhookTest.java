@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Commands that are HTTP requests, with a receiver that is up, down, or of another opinion. */
+/** Tests webhook commands against a local receiver that succeeds, is unavailable or rejects requests. */
 @RealParts
 class WebhookTest {
 
@@ -25,7 +25,7 @@ class WebhookTest {
     private static final List<Integer> STATUSES_OF_ONE_THAT_IS_DOWN = List.of(500, 503, 429, 502, 504, 522);
 
     @Test
-    void theReceiverGetsThePayloadAndWhoAsked(Stack stack) throws Exception {
+    void sendsPayloadAndOriginHeaders(Stack stack) throws Exception {
         try (Dependency dependency = new Dependency(number -> Dependency.status(204));
                 Shop shop = open(stack, hook(dependency.url(), true))) {
             UUID id = shop.due(NAME, "k");
@@ -44,8 +44,8 @@ class WebhookTest {
     }
 
     @Test
-    void aReceiverThatIsDownForLongerThanTheWholeBudgetKillsNothing(Stack stack) throws Exception {
-        // Five times as many refusals as there are attempts, of several kinds.
+    void longReceiverOutageUsesNoAttempts(Stack stack) throws Exception {
+        // Five times as many error responses as allowed attempts.
         int refusals = 5 * Configs.QUICK.maxAttempts();
         try (Dependency dependency = new Dependency(number -> exchange -> {
                     exchange.getResponseHeaders().set("Retry-After", "0");
@@ -61,7 +61,7 @@ class WebhookTest {
                         .hasEntrySatisfying(
                                 "tailrace-wait",
                                 wait -> assertThat(Long.parseLong(String.valueOf(wait)))
-                                        .as("not 0, whatever it says")
+                                        .as("the minimum delay overrides Retry-After: 0")
                                         .isBetween(500L, 1_000L))
                         .containsEntry("tailrace-error-class", "Unavailable");
                 stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
@@ -75,7 +75,7 @@ class WebhookTest {
     }
 
     @Test
-    void nobodyThereIsNotAFailureEither(Stack stack) throws Exception {
+    void refusedConnectionUsesNoAttempt(Stack stack) throws Exception {
         String gone;
         try (Dependency dependency = new Dependency(number -> Dependency.status(200))) {
             gone = dependency.url();
@@ -91,9 +91,9 @@ class WebhookTest {
         }
     }
 
-    /** It may be the request itself that the receiver cannot bear: without an attempt it would be sent for ever. */
+    /** The request itself may crash the receiver, so it must not be retried forever. */
     @Test
-    void aRequestThatIsNotAnsweredUsesAnAttempt(Stack stack) throws Exception {
+    void missingResponseUsesAttempt(Stack stack) throws Exception {
         try (Dependency dependency = new Dependency(number -> exchange -> {});
                 Shop shop = open(stack, hook(dependency.url(), true))) {
             assertThat(shop.answersTo(shop.due(NAME, "k"), 1).get(0))
@@ -106,7 +106,7 @@ class WebhookTest {
     }
 
     @Test
-    void anAnswerThatMayPassUsesAnAttempt(Stack stack) throws Exception {
+    void retriableStatusUsesAttempt(Stack stack) throws Exception {
         List<Integer> statuses = List.of(404, 408, 409, 425, 401, 307);
         try (Dependency dependency = new Dependency(number -> Dependency.status(statuses.get(number - 1)));
                 Shop shop = open(stack, hook(dependency.url(), true))) {
@@ -134,7 +134,7 @@ class WebhookTest {
     }
 
     @Test
-    void aRefusalIsADeadLetterAtOnce(Stack stack) throws Exception {
+    void permanentErrorStatusBecomesDeadLetterWithoutRetry(Stack stack) throws Exception {
         try (Dependency dependency = new Dependency(number -> exchange -> {
                     byte[] secret = "t0ps3cret".getBytes(java.nio.charset.StandardCharsets.UTF_8);
                     exchange.getResponseHeaders().set("Location", "http://localhost:1/");
@@ -157,7 +157,7 @@ class WebhookTest {
     }
 
     @Test
-    void anAddressThatIsNotPublicIsNotSpokenTo(Stack stack) throws Exception {
+    void rejectsPrivateAddressWithoutSendingRequest(Stack stack) throws Exception {
         try (Dependency dependency = new Dependency(number -> Dependency.status(200));
                 Shop shop = open(stack, hook(dependency.url(), false))) {
             UUID id = shop.due(NAME, "k");
@@ -170,7 +170,7 @@ class WebhookTest {
     }
 
     @Test
-    void aNameHasOneHandler(Stack stack) throws Exception {
+    void refusesStartIfWebhookAndHandlerShareName(Stack stack) throws Exception {
         try (Shop shop = Shop.open(
                 stack,
                 Configs.executor(1).with(Duration.ofMinutes(1), Map.of(NAME, hook("https://hooks.example", false))))) {

@@ -7,8 +7,10 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * One partition for as long as this member has it. A partition that comes back later is another assignment: what is left of the first one
- * cannot move the offset of the second. What is not final is guarded by the lock of {@link KeyQueues}.
+ * The state of one partition while it is assigned to this consumer.
+ *
+ * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset. The suspect
+ * fields are guarded by the lock of {@link KeyQueues}.
  */
 final class Assignment {
 
@@ -17,7 +19,7 @@ final class Assignment {
     private final TopicPartition partition;
     private final Watermark watermark;
 
-    /** What was read at once, oldest first, as far as some of it is not settled. For the thread of the intake. */
+    /** Poll times, oldest first, for the age of the oldest unsettled record. Consumer thread only. */
     private final Deque<Batch> batches = new ArrayDeque<>();
 
     private volatile boolean revoked;
@@ -45,7 +47,7 @@ final class Assignment {
         revoked = true;
     }
 
-    /** Its next rows, so many of those that run, may have killed its last owner. */
+    /** Returns how many more rows run in isolation because they may have crashed the previous owner. */
     int suspects() {
         return suspects;
     }
@@ -54,14 +56,17 @@ final class Assignment {
         suspects = rows;
     }
 
-    /** One of its suspects begins; true once. */
+    /** Records that a crash suspect starts, and returns true for the first one. */
     boolean isFirstSuspect() {
         boolean first = !suspected;
         suspected = true;
         return first;
     }
 
-    /** Records were read together; the offset of the first. Behind a row that runs for days one batch a second is remembered. */
+    /**
+     * Records the time of a poll that starts at this offset. Keeps about one entry per second, since a row may run for
+     * days.
+     */
     void read(long offset) {
         long now = System.nanoTime();
         Batch last = batches.pollLast();
@@ -74,12 +79,11 @@ final class Assignment {
         batches.addLast(new Batch(offset, now));
     }
 
-    /** How many batches are remembered. */
     int batches() {
         return batches.size();
     }
 
-    /** When ({@link System#nanoTime}) the oldest record was read that is not settled; empty when there is none. */
+    /** Returns the {@link System#nanoTime} at which the oldest unsettled record was polled, if there is one. */
     OptionalLong oldestOpen() {
         if (watermark.open() == 0) {
             batches.clear();

@@ -20,15 +20,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decodes the due commands of one source. For the intake's thread. */
+/** Decodes the Kafka records of one source's due commands. Consumer thread only. */
 final class DueDecoder implements RecordReader {
 
-    /** Ids of transactions have 32 bits in the WAL. */
+    /** Transaction ids have 32 bits in the WAL. */
     private static final long LARGEST_XID = 0xFFFF_FFFFL;
 
     private static final Logger LOG = LoggerFactory.getLogger(DueDecoder.class);
 
-    /** Other sources that are logged once. */
     private static final int MOST_FOREIGN = 100;
 
     /** A generation of the commands topic has 2^40 offsets in each partition; a place has room for 256 generations. */
@@ -40,8 +39,8 @@ final class DueDecoder implements RecordReader {
     private final Set<String> foreign = new HashSet<>();
 
     /**
-     * @param ownSource whose rows are run here
-     * @param generation how often the commands topic was created again
+     * @param ownSource the {@code ce_source} whose commands this executor runs
+     * @param generation how often the commands topic was recreated
      */
     DueDecoder(Topics topics, String ownSource, int generation) {
         this.firstPlace = (long) generation << GENERATION_SHIFT;
@@ -62,7 +61,7 @@ final class DueDecoder implements RecordReader {
         }
         if (foreign.size() < MOST_FOREIGN && foreign.add(source)) {
             LOG.info(
-                    "Commands of another source are passed over, they are for its own executors; said once: source={}",
+                    "Skipping the commands of another source, which has its own executors (logged once): source={}",
                     source);
         }
         return false;
@@ -74,7 +73,7 @@ final class DueDecoder implements RecordReader {
         Arrival arrival = arrivalOf(read.topic(), headers);
         boolean released = arrival != Arrival.DIRECT;
         if (!headers.text(HeaderName.CE_SOURCE).equals(Optional.of(ownSource))) {
-            throw new Unreadable("it needs ce_source, the database whose row it is");
+            throw new Unreadable("header ce_source is missing or names another source");
         }
         UUID id = RecordReader.id(headers);
         OptionalLong xid = headers.number(HeaderName.XID);
@@ -105,7 +104,10 @@ final class DueDecoder implements RecordReader {
         return topic.equals(redelivery) ? Arrival.REDELIVERED : Arrival.DIRECT;
     }
 
-    /** The place of a command is the order in which it became due: the offset of this record behind all earlier generations, in the epoch of its raw topic. */
+    /**
+     * Commands are ordered by when they became due. The place combines the raw topic's epoch with this record's offset,
+     * counted across topic generations.
+     */
     private static Place dueAt(Headers headers, long offset) throws Unreadable {
         return new Place(RecordReader.place(headers, HeaderName.SEQ).epoch(), offset);
     }

@@ -8,15 +8,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that says: this command is due.
+ * A decoded Kafka record that asks the executor to run one command or event.
  *
- * @param partition where it was read
- * @param offset where it was read
- * @param key of the record, and so of every answer to it
- * @param value of the record, absent when it carries no payload
- * @param headers as read
- * @param arrival how it reached this executor
- * @param row what it says of its row
+ * @param key the record key, reused for every reply
+ * @param value the payload; null if the record carries none
+ * @param row identifies the database row to claim
  */
 public record DueRecord(
         TopicPartition partition,
@@ -27,7 +23,7 @@ public record DueRecord(
         Arrival arrival,
         ClaimRequest row) {
 
-    /** Of the record, its row and its headers, which are some twenty short ones. */
+    /** Estimated heap overhead of a record with about twenty short headers. */
     private static final int OBJECTS = 2048;
 
     /** How a record reached an executor. */
@@ -40,23 +36,26 @@ public record DueRecord(
         FORWARDED
     }
 
-    /** Whether a lane waits for an answer, whatever becomes of the row. */
+    /** Whether a lane of the router dispatched this record, and so expects a reply for every outcome. */
     public boolean released() {
         return arrival != Arrival.DIRECT;
     }
 
-    /** The command's name as the record has it; the row's is the true one. */
+    /** Returns the name in the record's header. The name in the database row takes precedence. */
     public String name() {
         return headers.text(HeaderName.CE_TYPE).orElse("");
     }
 
-    /** Equal for the rows of its partition that run one after the other: a source's key, or this very record if it has none. */
+    /**
+     * Returns a value that is equal for rows that must run in order: source and ordering key, or the offset for an
+     * unkeyed row.
+     */
     Object queueKey() {
         String ordering = row.orderingKey();
         return ordering == null ? (Object) offset : new SourceKey(row.source(), ordering);
     }
 
-    /** About what it takes of the heap while it is queued. */
+    /** Estimates the heap size of this record while it is queued. */
     long heapBytes() {
         long bytes = OBJECTS + key.length() + (value == null ? 0 : value.length());
         for (Headers.Entry header : headers.entries()) {
@@ -67,7 +66,7 @@ public record DueRecord(
 
     private record SourceKey(String source, String key) {}
 
-    /** For logs: where it was read, which row, and no more. */
+    /** Omits payload and headers, so the result is safe to log. */
     @Override
     public String toString() {
         return "%s@%d rowId=%s turn=%d".formatted(partition, offset, row.id(), row.turn());

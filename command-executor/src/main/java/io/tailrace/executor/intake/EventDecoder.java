@@ -23,8 +23,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the events of a subscription of one source: from the routed topics, where others may be, too, and from its redelivery topic. The
- * place of an event is its {@code seq}, wherever it was read.
+ * Selects and decodes a subscription's events from the routed topics and from its redelivery topic. An event's place is
+ * its {@code seq} header, on any topic.
  */
 final class EventDecoder implements RecordReader {
 
@@ -38,11 +38,7 @@ final class EventDecoder implements RecordReader {
     private final String rawTopic;
     private final int rawPartitions;
 
-    /**
-     * @param topics of the namespace
-     * @param ownSource whose events are handled here
-     * @param rawPartitions of the raw topic
-     */
+    /** @param ownSource the {@code ce_source} whose events this executor handles */
     EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
         this.subscription = subscription;
         this.redelivery = topics.redelivery(subscription.name());
@@ -98,14 +94,14 @@ final class EventDecoder implements RecordReader {
                 row);
     }
 
-    /** A routed record says nothing of its payload: there it is always whole. */
+    /** Adds the payload header, which routed records lack because their payload is always complete. */
     private static Headers withPayloadSaid(Headers headers, boolean hasValue) {
         return headers.text(HeaderName.PAYLOAD).isPresent()
                 ? headers
                 : headers.with(HeaderName.PAYLOAD, hasValue ? "inline" : "null");
     }
 
-    /** Its dead letter tells where it was captured: not every destination keeps it as long. */
+    /** Adds the location in the raw topic for a later dead letter, because a destination may have a shorter retention. */
     private Headers withOrigin(Headers headers, Raw raw) {
         return headers.text(HeaderName.ORIGIN_TOPIC).isPresent()
                 ? headers
@@ -138,7 +134,7 @@ final class EventDecoder implements RecordReader {
         return headers.kind().filter(Kind.REPLAY::equals).isPresent();
     }
 
-    /** A dead letter shows no secrets, and its replay no more than that. */
+    /** A replay lacks the secrets that were redacted in its dead letter. */
     private static boolean isCut(Headers headers) {
         return headers.text(HeaderName.PAYLOAD).filter(OMITTED::equals).isPresent()
                 || (isReplay(headers) && headers.entries().stream().anyMatch(entry -> entry.value() == null));

@@ -8,9 +8,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What an {@link Intake} reads: as a member of which group, from which topics, and how.
+ * The consumer group, topics and record decoder that an {@link Intake} uses.
  *
- * <p>Topics may come; every partition of one must have an offset before it is named. Immutable, as far as the supplier goes.
+ * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
+ * Immutable, apart from the live views of topics and topic ids.
  */
 public final class Feed {
 
@@ -34,7 +35,7 @@ public final class Feed {
     }
 
     /**
-     * Commands that are due.
+     * Returns the settings for consuming due commands.
      *
      * @param generation of the commands topic, see {@link io.tailrace.broker.TopicGeneration}
      */
@@ -49,10 +50,10 @@ public final class Feed {
     }
 
     /**
-     * Events of a subscription, and those of them that are due again.
+     * Returns the settings for consuming a subscription's events and their redeliveries.
      *
-     * @param topics asked again and again
-     * @param tags live view of the {@linkplain RoutedOffsets#tag tag} of each routed topic
+     * @param topics called before every poll
+     * @param tags live view of the {@linkplain RoutedOffsets#tag id hash} of each routed topic
      */
     public static Feed ofSubscription(
             TailraceConfig config,
@@ -73,7 +74,6 @@ public final class Feed {
                 Optional.of(clientId));
     }
 
-    /** Its group; commands have one like it. */
     public String group() {
         return group;
     }

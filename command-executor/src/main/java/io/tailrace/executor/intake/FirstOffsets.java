@@ -14,8 +14,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * First offsets of topics that came while the group has members: only a member may commit for such a group, so the thread that has the
- * client does it for the one that found the topics. Thread-safe.
+ * Hands the initial offsets of newly discovered topics to the consumer thread, which commits them. Kafka lets only a
+ * member commit for an active group. Thread-safe.
  */
 final class FirstOffsets {
 
@@ -26,9 +26,9 @@ final class FirstOffsets {
     private final Queue<Wanted> waiting = new ConcurrentLinkedQueue<>();
 
     /**
-     * Has them committed, and returns when that is done. For any thread but that of the client.
+     * Blocks until the offsets are committed. Must not be called on the consumer thread.
      *
-     * @throws KafkaException if it was not done, or nobody knows; trying again later may help
+     * @throws KafkaException if the commit failed or its result is unknown; the caller may retry
      */
     void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
         Wanted wanted = new Wanted(Map.copyOf(offsets), new CompletableFuture<>());
@@ -36,17 +36,17 @@ final class FirstOffsets {
         try {
             wanted.done().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException failed) {
-            // Not later, when another member may have read on from them.
+            // Withdraw the request: a late commit could rewind another member's progress.
             waiting.remove(wanted);
-            throw new KafkaException("the first offsets of %s are not committed".formatted(offsets.keySet()), failed);
+            throw new KafkaException("could not commit the initial offsets of %s".formatted(offsets.keySet()), failed);
         } catch (InterruptedException stopping) {
             waiting.remove(wanted);
             Thread.currentThread().interrupt();
-            throw new KafkaException("interrupted while offsets were committed", stopping);
+            throw new KafkaException("interrupted while committing initial offsets", stopping);
         }
     }
 
-    /** Commits what waits for it. For the thread of the client. */
+    /** Consumer thread only. */
     void commitWith(KafkaConsumer<byte[], byte[]> consumer, Duration timeout) {
         for (Wanted wanted = waiting.poll(); wanted != null; wanted = waiting.poll()) {
             try {

@@ -3,28 +3,25 @@ package io.tailrace.executor.intake;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How much of the heap the queued rows of one partition may take. Each partition that this process reads has an equal share, whichever
- * intake reads it: so a backlog of large payloads cannot exhaust the heap, and a full partition takes nothing from another one. Thread-safe.
+ * Divides a heap budget for queued rows equally among all partitions that this process consumes. A backlog of large
+ * payloads therefore cannot exhaust the heap, and a full partition cannot stall the others. Thread-safe.
  */
 final class HeapShare {
 
-    /** Of the process; the rest is for Kafka's buffers, the payloads at work, and the handlers. */
+    /** A quarter of the heap. The rest is for Kafka's buffers, running payloads and handlers. */
     static final HeapShare OF_PROCESS = new HeapShare(Runtime.getRuntime().maxMemory() / 4);
 
     private final long all;
     private final AtomicInteger partitions = new AtomicInteger();
 
-    /** @param all bytes to be shared */
     HeapShare(long all) {
         this.all = all;
     }
 
-    /** So many partitions are read from now on, or fewer if negative. */
     void add(int more) {
         partitions.addAndGet(more);
     }
 
-    /** For each partition, in bytes. */
     long each() {
         return all / Math.max(1, partitions.get());
     }

@@ -37,11 +37,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The member of the consumer group: one thread that reads, queues, commits what has been settled and pauses what is full. A partition
- * that is taken away is forgotten at once: its rows that run now run to their end, and the next owner finds them locked, steps back,
- * and then finds them settled.
+ * The executor's Kafka consumer thread: it queues due records for the workers, commits settled offsets and pauses full
+ * partitions.
  *
- * <p>{@link #close} and {@link #health} are for any thread, all else is the thread's own.
+ * <p>Revocation does not wait for running rows. The next owner finds them locked, backs off, and later finds them
+ * settled. Topics are subscribed by name, because a pattern would read new topics before their initial offsets are
+ * committed.
+ *
+ * <p>Public methods may be called from any thread.
  */
 public final class Intake implements AutoCloseable {
 
@@ -49,27 +52,28 @@ public final class Intake implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(50);
 
-    /** How often settled offsets are committed: what a killed member leaves to be looked at again. */
+    /** Bounds how much the next owner rereads after a crash. */
     private static final Duration COMMIT_EVERY = Duration.ofMillis(200);
 
-    /** For the last commit, and for leaving the group. */
+    /** For blocking Kafka calls, including the final commit and leaving the group. */
     private static final Duration LEAVE = Duration.ofSeconds(2);
 
-    /** Heartbeats go out every second or two, unless the configuration of Kafka's clients says otherwise. */
+    /** The coordinator counts as unreachable after this time or three missed heartbeats, whichever is longer. */
     private static final Duration SILENCE = Duration.ofSeconds(5);
 
     private static final Duration BEFORE_NEXT_CLIENT = Duration.ofSeconds(1);
 
-    /** Of each partition at once: as much may come after it is full, and as much again waits in the client. A larger batch comes whole. */
+    /**
+     * A full partition may exceed its budget by one fetch, and the client buffers another. A larger batch is still
+     * fetched whole.
+     */
     private static final int FETCH_BYTES = 1 << 18;
 
     /** Added partitions are noticed within this time. */
     private static final int METADATA_MILLIS = 5_000;
 
-    /** Rows of a poll. */
     private static final int MOST_AT_ONCE = 500;
 
-    /** A member that died is noticed after this, unless the configuration of Kafka's clients says otherwise. */
     private static final int SESSION_MILLIS = 10_000;
 
     private final TailraceConfig config;
@@ -101,23 +105,22 @@ public final class Intake implements AutoCloseable {
         this.silence = threeMissed.compareTo(SILENCE) > 0 ? threeMissed : SILENCE;
     }
 
-    /** What is read of commands; every partition must have an offset before {@link #start}. */
+    /** Returns the topics of due commands. Every partition must have a committed offset before {@link #start}. */
     public static List<String> topics(TailraceConfig config) {
         Topics topics = config.topicNames();
         return List.of(topics.commands(), topics.redelivery(Topics.COMMANDS));
     }
 
-    /** The group of those who run commands. */
     public static String group(TailraceConfig config) {
         return config.namespace().executorGroup(Topics.COMMANDS, config.source().name());
     }
 
-    /** Whether everything that it reads was written in transactions; only then is an offset that is gone known to be a marker's. */
+    /** Whether the router writes in transactions. Only then can a deleted offset be taken for a transaction marker. */
     public static boolean inTransactions(TailraceConfig config) {
         return config.router().guarantee() == Guarantee.EXACTLY_ONCE;
     }
 
-    /** After this long without a word of a member the broker gives its partitions to another. */
+    /** Returns the time without heartbeats after which the broker reassigns a member's partitions. */
     public static Duration session(TailraceConfig config) {
         String stated = config.kafka().properties().get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
         return Duration.ofMillis(stated == null ? SESSION_MILLIS : Long.parseLong(stated));
@@ -129,25 +132,26 @@ public final class Intake implements AutoCloseable {
     }
 
     /**
-     * Commits offsets of partitions that nobody of the group reads yet, and returns when it is done. For any other thread.
+     * Commits offsets for partitions that the group does not consume yet, and waits for the result.
      *
-     * @throws KafkaException if it was not done, or nobody knows; trying again later may help
+     * @throws KafkaException if the commit failed or its result is unknown; the caller may retry
      */
     public void commitFirst(Map<TopicPartition, OffsetAndMetadata> offsets) {
         firstOffsets.commit(offsets);
     }
 
-    /** Joins the group. */
     public void start() {
         thread.start();
     }
 
-    /** What it is doing. */
     public Health health() {
         return state.health();
     }
 
-    /** Commits what has been settled and leaves the group. Stop the work first: what settles later does not pass. */
+    /**
+     * Commits settled offsets and leaves the group. Stop the workers first: offsets that settle later are not
+     * committed.
+     */
     @Override
     public void close() {
         stopping.countDown();
@@ -159,7 +163,7 @@ public final class Intake implements AutoCloseable {
         }
         if (thread.isAlive()) {
             LOG.warn(
-                    "The intake did not leave its group in time; the broker will notice after its session has timed out");
+                    "Executor consumer did not leave its group in time; its partitions are reassigned after the session timeout");
         }
         state.become(State.STOPPED, "");
     }
@@ -182,21 +186,21 @@ public final class Intake implements AutoCloseable {
                     }
                 } finally {
                     partitions.leave(consumer);
-                    // Not try-with-resources: its close would wait half a minute for a broker that is away.
+                    // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
                     consumer.close(CloseOptions.timeout(LEAVE));
                 }
             } catch (InvalidOffsetException | StartRefused gone) {
-                // It was there when we joined: whoever starts us again is told what is gone and what to do.
+                // Offsets or records were lost after startup. The next start reports the loss and its fix.
 
                 state.become(State.FAILED, String.valueOf(gone.getMessage()));
                 return;
             } catch (KafkaException e) {
-                // Whatever it was, a new client begins anew from what was committed.
+                // A new consumer resumes from the committed offsets.
                 state.become(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
                 metrics.intakeRestarted();
                 pause(BEFORE_NEXT_CLIENT);
             } catch (RuntimeException bug) {
-                LOG.error("Bug in the intake, it begins anew", bug);
+                LOG.error("Unexpected error in the executor consumer; restarting it", bug);
                 metrics.intakeRestarted();
                 pause(BEFORE_NEXT_CLIENT);
             }
@@ -227,7 +231,7 @@ public final class Intake implements AutoCloseable {
             Map<TopicPartition, Long> passed = starts.passMarkers(consumer, gone);
             if (passed.isEmpty()) {
                 starts.repair(consumer, gone);
-                throw new KafkaException("a routed topic was created again or truncated: " + gone.partitions());
+                throw new KafkaException("a routed topic was recreated or truncated: " + gone.partitions());
             }
             partitions.readTo(passed);
             return;
@@ -251,14 +255,17 @@ public final class Intake implements AutoCloseable {
         }
     }
 
-    /** A member without partitions is as ready as one with; one whose heartbeats are not answered reads nothing, and cannot know it otherwise. */
+    /**
+     * A member without partitions is also ready. Missing heartbeat responses are the only sign that the broker is
+     * unreachable.
+     */
     private void report(KafkaConsumer<byte[], byte[]> consumer) {
         metrics.oldestOpen(partitions.all().stream()
                 .map(Assignment::oldestOpen)
                 .filter(OptionalLong::isPresent)
                 .mapToLong(OptionalLong::getAsLong)
                 .min());
-        // Of answers: the time of the last heartbeat is that at which it was sent.
+        // Count responses: Kafka's last-heartbeat metric only shows when a request was sent.
         double answered = consumer.metrics().entrySet().stream()
                 .filter(metric -> metric.getKey().name().equals("heartbeat-total"))
                 .map(metric -> metric.getValue().metricValue())
@@ -299,7 +306,7 @@ public final class Intake implements AutoCloseable {
     private void unreadable(Assignment assignment, ConsumerRecord<byte[], byte[]> record, Exception problem) {
         if (assignment.watermark().passOver(record.offset())) {
             LOG.error(
-                    "Not a row that is due, passed over: {}@{}: {}",
+                    "Skipping malformed record {}@{}: {}",
                     assignment.partition(),
                     record.offset(),
                     problem.getMessage());
@@ -307,7 +314,7 @@ public final class Intake implements AutoCloseable {
         }
     }
 
-    /** A full partition stands still, and all do while the database is down; the others flow. */
+    /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
     private void throttle(KafkaConsumer<byte[], byte[]> consumer) {
         boolean held = queues.isHeld();
         Set<TopicPartition> paused = consumer.paused();

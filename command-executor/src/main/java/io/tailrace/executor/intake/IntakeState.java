@@ -5,7 +5,7 @@ import io.tailrace.contract.Health.State;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the intake is doing; the one method that changes it writes the one line in the log. Thread-safe. */
+/** Holds the health of the executor's Kafka consumer and logs each change of state. Thread-safe. */
 final class IntakeState {
 
     private static final Logger LOG = LoggerFactory.getLogger(IntakeState.class);
@@ -16,18 +16,18 @@ final class IntakeState {
         return health;
     }
 
-    /** A state that nothing leaves but the end: {@link State#FAILED}, {@link State#STOPPED}. */
+    /** {@link State#STOPPED} is final, and is the only state that can follow {@link State#FAILED}. */
     synchronized void become(State state, String detail) {
         boolean over = health.state() == State.FAILED || health.state() == State.STOPPED;
         if (health.state() == state || (over && state != State.STOPPED)) {
             return;
         }
         if (state == State.FAILED) {
-            LOG.error("Intake gives up, restart after mending: {}", detail);
+            LOG.error("Executor consumer failed; fix the cause and restart: {}", detail);
         } else if (state == State.WAITING) {
-            LOG.warn("Intake waits, resumes by itself: {}", detail);
+            LOG.warn("Executor consumer cannot read from Kafka and keeps retrying: {}", detail);
         } else {
-            LOG.info("Intake is {} {}", state, detail);
+            LOG.info("Executor consumer is {} {}", state, detail);
         }
         health = new Health(state, detail);
     }

@@ -8,8 +8,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one key of a partition, oldest first. In line, with a worker, or parked: exactly one of the three for as long as it has rows. What
- * is for {@link KeyQueues} alone is called under its lock; what is for the worker takes it.
+ * The queued rows of one ordering key in one partition, oldest first.
+ *
+ * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyQueues} guards it with
+ * its lock; the methods for workers take that lock themselves.
  */
 final class KeyQueue implements Work.Turn {
 
@@ -18,7 +20,7 @@ final class KeyQueue implements Work.Turn {
     private final ArrayDeque<Task> tasks = new ArrayDeque<>();
     private volatile @Nullable Task current;
 
-    /** A key within a partition; for a row without a key the record itself. */
+    /** Identifies a queue by partition assignment and {@link DueRecord#queueKey}. */
     record Id(Assignment assignment, Object row) {
 
         static Id of(Task task) {
@@ -43,20 +45,20 @@ final class KeyQueue implements Work.Turn {
         tasks.addLast(task);
     }
 
-    /** A worker has it from now on. */
+    /** Marks the queue as taken by a worker and returns its head. */
     Task begin() {
         Task head = tasks.getFirst();
         current = head;
         return head;
     }
 
-    /** The worker gives it back, without the rows that are finished. */
+    /** Removes the finished rows and marks the queue as no longer taken. */
     void end(List<Task> finished) {
         remove(finished);
         current = null;
     }
 
-    /** What the work remembers something of, unless a worker has it. */
+    /** Returns the tasks that have an attachment, or none while a worker has the queue. */
     Stream<Task> remembered() {
         return current == null ? tasks.stream().filter(Task::isRemembered) : Stream.empty();
     }
@@ -85,7 +87,7 @@ final class KeyQueue implements Work.Turn {
         return owner.goesOn(assignment());
     }
 
-    /** Mostly the head alone, of a queue that may be long. */
+    /** Avoids scanning a long queue in the usual case that only the head finished. */
     private void remove(List<Task> finished) {
         if (finished.size() == 1 && finished.get(0) == tasks.peekFirst()) {
             tasks.removeFirst();
@@ -94,7 +96,7 @@ final class KeyQueue implements Work.Turn {
         }
     }
 
-    /** A worker may have the head: what comes back then stands right behind it. */
+    /** Inserts at the front, or directly after the head if a worker is running it. */
     void putFirst(Task task) {
         if (current == null) {
             tasks.addFirst(task);

@@ -16,19 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A queue per (partition, source, key), a queue of its own for each row without a key, and the workers that serve their heads. A queue is
- * with one worker at a time, so the rows of a key run in the order of the partition; different queues run side by side.
+ * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
  *
- * <p>Thread-safe; one lock over everything, held for a few operations on collections and never while work is done.
+ * <p>There is a queue per partition, source and key, and one for each unkeyed row. One worker at a time has a queue.
+ * Thread-safe: a single lock guards all state and is never held while a row runs.
  */
 public final class KeyQueues implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyQueues.class);
 
-    /** After a bug in the work: long enough not to fill the log. */
+    /** Long enough that a recurring bug does not flood the log. */
     private static final Duration AFTER_BUG = Duration.ofSeconds(1);
 
-    /** A row that kills its process does so soon; what is slow must not hold up a partition for ever. */
+    /** A row that crashes the process does so quickly. The limit keeps a slow row from stalling its partition. */
     private static final Duration SUSPICION = Duration.ofSeconds(10);
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
@@ -42,9 +42,9 @@ public final class KeyQueues implements AutoCloseable {
     private boolean stopped;
 
     /**
-     * Takes rows, and does nothing with them until {@link #start}.
+     * Accepts rows at once, but runs none until {@link #start}.
      *
-     * @param size how many heads are worked on at the same time
+     * @param size the number of worker threads
      */
     public KeyQueues(int size) {
         this(size, SUSPICION);
@@ -58,13 +58,12 @@ public final class KeyQueues implements AutoCloseable {
         }
     }
 
-    /** Starts the workers. */
     public void start(Work todo) {
         this.whatToDo = todo;
         workers.forEach(Thread::start);
     }
 
-    /** Queues what was read from one partition, in order. */
+    /** Queues records of one partition, in order. */
     synchronized void submit(Assignment assignment, Collection<DueRecord> records) {
         if (!isServed(assignment)) {
             return;
@@ -75,7 +74,7 @@ public final class KeyQueues implements AutoCloseable {
         notify();
     }
 
-    /** Nothing of these partitions begins any more. What runs, runs to its end and settles its row; only its offset is lost. */
+    /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
     void revoke(Collection<Assignment> assignments) {
         List<Task> remembered;
         synchronized (this) {
@@ -100,12 +99,18 @@ public final class KeyQueues implements AutoCloseable {
             try {
                 looked.forgotten(tasks);
             } catch (RuntimeException bug) {
-                LOG.error("Bug in the executor, rows are left as they were: {}", tasks.size(), bug);
+                LOG.error(
+                        "Unexpected error while cleaning up {} dropped tasks; their rows are left unchanged",
+                        tasks.size(),
+                        bug);
             }
         }
     }
 
-    /** The last owner of a partition left without a word: one of as many rows as he ran at a time may be why. Before anything of it is queued. */
+    /**
+     * Runs the first rows of a partition, one per worker thread, in isolation: any of them may have crashed the
+     * previous owner. Call before submitting its records.
+     */
     synchronized void suspect(Assignment assignment) {
         assignment.suspects(workers.size());
     }
@@ -116,28 +121,25 @@ public final class KeyQueues implements AutoCloseable {
         notify();
     }
 
-    /** Hands out nothing until {@link #release}: what the rows need is down. */
+    /** Starts no more rows until {@link #release}. Used while the database is down. */
     public synchronized void hold() {
         held = true;
     }
 
-    /** Goes on after {@link #hold}. */
     public synchronized void release() {
         held = false;
         notify();
     }
 
-    /** Whether nothing is handed out. */
     public synchronized boolean isHeld() {
         return held;
     }
 
-    /** Heads that are being worked on. */
     public synchronized int running() {
         return running;
     }
 
-    /** Nothing begins any more; what waits in queues is forgotten, its offsets do not pass. Does not wait for what runs. */
+    /** Drops all queued rows without settling their offsets. Does not wait for running rows. */
     public void stop() {
         List<Task> remembered;
         synchronized (this) {
@@ -150,7 +152,7 @@ public final class KeyQueues implements AutoCloseable {
         forget(remembered);
     }
 
-    /** After {@link #stop}: waits until nothing runs any more; false if that takes longer. */
+    /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
     public boolean awaitIdle(Duration atMost) throws InterruptedException {
         long deadline = System.nanoTime() + atMost.toNanos();
         for (Thread worker : workers) {
@@ -167,7 +169,7 @@ public final class KeyQueues implements AutoCloseable {
 
     synchronized void putBack(Task task) {
         if (isServed(task.assignment())) {
-            // A task of its own: the old one may still be on its way out of the queue.
+            // Use a new task: the old one may not have been removed from the queue yet.
             add(new Task(task.record(), task.assignment(), this), true);
             notify();
         }
@@ -200,7 +202,7 @@ public final class KeyQueues implements AutoCloseable {
                 outcome = Objects.requireNonNull(whatToDo).run(queue);
             } catch (Throwable bug) {
                 LOG.error(
-                        "Bug in the executor, the row is tried again in {} ms: {}",
+                        "Unexpected error in a worker; retrying the row in {} ms: {}",
                         AFTER_BUG.toMillis(),
                         queue.head().record(),
                         bug);
@@ -210,7 +212,7 @@ public final class KeyQueues implements AutoCloseable {
         }
     }
 
-    /** Gives back a queue and takes the next under one lock: often the same queue, so no other worker is woken. */
+    /** Releases a queue and takes the next under one lock. It is often the same queue, so no other worker needs waking. */
     private @Nullable KeyQueue next(KeyQueue queue, Work.Outcome outcome) {
         Task head = queue.head();
         synchronized (this) {
@@ -221,19 +223,20 @@ public final class KeyQueues implements AutoCloseable {
                 return take();
             }
         }
-        // Outside the lock, and while this worker still counts as running: what it needs is not closed meanwhile.
+        // Clean up outside the lock, but while still counted as running, so that shutdown does not close the pool
+        // meanwhile.
         forget(queue.remembered().toList());
         ended(queue, head);
         return take();
     }
 
-    /** Waits for a queue; null after a stop. A worker that leaves another queue behind wakes the next worker. */
+    /** Waits for a ready queue, and wakes another worker if more are ready. Returns null after {@link #stop}. */
     private synchronized @Nullable KeyQueue take() {
         while (!stopped && (held || !lines.hasNext())) {
             try {
                 wait();
             } catch (InterruptedException late) {
-                LOG.trace("Interrupt for a handler that has ended", late);
+                LOG.trace("Ignoring a late interrupt for a handler that has returned", late);
             }
         }
         if (stopped) {
@@ -244,7 +247,7 @@ public final class KeyQueues implements AutoCloseable {
         boolean suspect = lines.isSuspect(queue);
         queue.begin().suspect(suspect);
         if (suspect && assignment.isFirstSuspect()) {
-            // Counted from its first suspect, which may have waited for those of other partitions.
+            // The timeout starts with the first suspect, which may have waited for those of other partitions.
             timer.schedule(() -> trust(assignment), suspicion.toMillis(), TimeUnit.MILLISECONDS);
         }
         running++;
@@ -275,7 +278,7 @@ public final class KeyQueues implements AutoCloseable {
         return !stopped && !assignment.isRevoked();
     }
 
-    /** One of its suspects did nothing. Not before it is back: who is trusted then may run beside nobody that is accused. */
+    /** Counts a suspect only after it has returned, so that the partition's other rows never run beside it. */
     private void count(Assignment assignment) {
         if (assignment.suspects() == 1) {
             trust(assignment);

@@ -6,8 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for a worker: one line for all, and one for what belongs to a partition whose last owner left without a word. Of the second, one
- * at a time is with a worker: so no two of them can be taken for the one that ended him. Guarded by the lock of {@link KeyQueues}.
+ * Chooses the next key queue for a free worker.
+ *
+ * <p>Queues of partitions whose previous owner crashed are handed out one at a time, so that another crash can be
+ * attributed to a single row. Guarded by the lock of {@link KeyQueues}.
  */
 final class Lines {
 
@@ -20,13 +22,13 @@ final class Lines {
         (entry.assignment().suspects() > 0 ? suspects : ready).addLast(entry);
     }
 
-    /** Takes the next one out of its line, if any may begin. */
+    /** Removes and returns the next queue, or null if none may run now. */
     @Nullable
     KeyQueue next() {
         if (suspect != null || suspects.isEmpty()) {
             return ready.pollFirst();
         }
-        // Of another partition than the last one, if there is any: none waits for all the rows of another.
+        // Alternate between partitions, so that none waits for all suspects of another.
         KeyQueue next = suspects.stream()
                 .filter(each -> each.assignment() != lastSuspected)
                 .findFirst()
@@ -37,7 +39,6 @@ final class Lines {
         return next;
     }
 
-    /** Whether there is one to take. */
     boolean hasNext() {
         return !ready.isEmpty() || (suspect == null && !suspects.isEmpty());
     }
@@ -46,7 +47,7 @@ final class Lines {
         return suspect == entry;
     }
 
-    /** The worker is done with it; whether it was the suspect. */
+    /** Records that a worker has finished with the queue. Returns whether it was the running suspect. */
     boolean back(KeyQueue entry) {
         boolean was = isSuspect(entry);
         if (was) {
@@ -55,7 +56,7 @@ final class Lines {
         return was;
     }
 
-    /** Nothing of it is suspect any more, what a worker has of it included: the suspects of other partitions do not wait for that. */
+    /** Clears all suspects of a partition, including a running one, so that other partitions do not wait for it. */
     void trust(Assignment assignment) {
         if (suspect != null && suspect.assignment() == assignment) {
             suspect = null;

@@ -10,8 +10,8 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Keeps the order of keys that move to an added partition. The partition waits for its first record, and then until the group has
- * processed what the lower partitions held at that time. For one thread.
+ * Delays reading a newly added partition, so that keys that move to it stay in order. The partition waits for its first
+ * record, and then until the group has processed what the lower partitions held at that time. Not thread-safe.
  */
 public final class PartitionBarriers {
 

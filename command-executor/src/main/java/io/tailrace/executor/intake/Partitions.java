@@ -24,11 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions of this member, from the moment they come to the moment they go, and what it commits of them. Before anything of a
- * partition is read its last owner's note is, and that it has an owner is committed; who goes in order commits that it has none. So what is found
- * owned was left by a process that died, or that had lost its partition and could not say so.
+ * Tracks the partitions assigned to this consumer and commits their offsets.
  *
- * <p>The intake's thread alone.
+ * <p>Before reading a partition, the consumer commits offset metadata that marks it as owned. A clean release clears
+ * the mark. A mark found on assignment therefore means that the previous owner crashed or was expelled from the group.
+ *
+ * <p>Consumer thread only.
  */
 final class Partitions {
 
@@ -39,7 +40,7 @@ final class Partitions {
     /** Between checks of partitions that may not be read yet. */
     private static final Duration RECHECK = Duration.ofSeconds(1);
 
-    /** Notes that were refused are cut to this part. */
+    /** Divides the metadata limit each time the broker rejects the size. */
     private static final int SHORTER = 4;
 
     private final KeyQueues queues;
@@ -48,14 +49,14 @@ final class Partitions {
     private final StartOffsets starts;
     private long nextTry = System.nanoTime();
 
-    /** Ours, and not yet committed to be: nothing of them is read. */
+    /** Assigned, but paused until the ownership mark is committed. */
     private final Set<TopicPartition> awaited = new HashSet<>();
 
     private final Map<TopicPartition, Assignment> begun = new HashMap<>();
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private int noteChars = CommitNote.MOST_CHARS;
 
-    /** @param patience for a call that has to be answered */
+    /** @param patience timeout of synchronous commits */
     Partitions(KeyQueues queues, ExecutorMetrics metrics, Duration patience, StartOffsets starts) {
         this.starts = starts;
         this.queues = queues;
@@ -63,32 +64,30 @@ final class Partitions {
         this.patience = patience;
     }
 
-    /** Those that are read. */
     Collection<Assignment> all() {
         return begun.values();
     }
 
-    /** One of which something was read. */
     Assignment get(TopicPartition partition) {
-        return Objects.requireNonNull(begun.get(partition), () -> partition + " was read before it was begun");
+        return Objects.requireNonNull(begun.get(partition), () -> partition + " was read before it was activated");
     }
 
-    /** So far the client has read; what it has handed out of it has been taken. */
+    /** Records the consumer's positions. All polled records must have been offered to the watermarks. */
     void readTo(Map<TopicPartition, Long> positions) {
         positions.forEach((partition, position) ->
                 begunAs(partition).ifPresent(each -> each.watermark().readTo(position)));
     }
 
-    /** They are ours; nothing of them is read until {@link #begin}. */
+    /** Pauses newly assigned partitions until they are activated. */
     void await(KafkaConsumer<?, ?> consumer, Collection<TopicPartition> partitions) {
         awaited.addAll(partitions);
         consumer.pause(partitions);
-        // A placeholder until begin: without a position, poll fails for a partition that has no offset yet.
+        // A placeholder position: without one, poll fails for a partition that has no committed offset yet.
         partitions.forEach(partition -> consumer.seek(partition, 0));
         nextTry = System.nanoTime();
     }
 
-    /** Begins those that have come, or some other time when the group is just being rearranged. */
+    /** Marks readable pending partitions as owned and resumes them. During a rebalance this is left to a later call. */
     void begin(KafkaConsumer<?, ?> consumer) {
         if (awaited.isEmpty() || System.nanoTime() - nextTry < 0) {
             return;
@@ -103,7 +102,7 @@ final class Partitions {
             });
             consumer.commitSync(ours, patience);
         } catch (RetriableException | RebalanceInProgressException | CommitFailedException later) {
-            LOG.debug("Begun later: {}", awaited, later);
+            LOG.debug("Could not activate partitions {}; retrying", awaited, later);
             return;
         } catch (OffsetMetadataTooLarge | InvalidCommitOffsetSizeException tooLarge) {
             shortNotes();
@@ -132,7 +131,7 @@ final class Partitions {
         consumer.resume(List.of(partition));
     }
 
-    /** Commits what has changed, in the background. */
+    /** Commits the offsets and metadata that have changed. */
     void commit(KafkaConsumer<?, ?> consumer) {
         Map<TopicPartition, OffsetAndMetadata> changed = changed(begun.keySet(), true);
         if (changed.isEmpty()) {
@@ -141,27 +140,30 @@ final class Partitions {
         committed.putAll(changed);
         consumer.commitAsync(changed, (offsets, failure) -> {
             if (failure != null) {
-                // Tried again with the next commit; until then only more is looked at again after a crash.
+                // The next commit retries. A crash before then only causes more records to be reread.
                 offsets.keySet().forEach(committed::remove);
                 if (failure instanceof OffsetMetadataTooLarge || failure instanceof InvalidCommitOffsetSizeException) {
                     shortNotes();
                 }
-                LOG.debug("Offsets not committed", failure);
+                LOG.debug("Offset commit failed; retrying with the next commit", failure);
             }
         });
     }
 
-    /** Gives all of them back. Not in a callback of the client. */
+    /** Releases all partitions with a final commit. May poll, so it must not be called from a consumer callback. */
     void leave(KafkaConsumer<?, ?> consumer) {
         Map<TopicPartition, OffsetAndMetadata> last = forget(Set.copyOf(begun.keySet()));
         long until = System.nanoTime() + patience.toNanos();
         while (!last.isEmpty() && !isLastWord(consumer, last, System.nanoTime() - until < 0)) {
-            // What is ours when the group has been rearranged; what is not was given up by now, with its last word.
+            // After a rebalance, commit only the partitions that are still assigned.
             last.keySet().retainAll(consumer.assignment());
         }
     }
 
-    /** False when the group is just being rearranged, and some of that is behind us now. */
+    /**
+     * Returns false if a rebalance prevented the commit and the caller should retry. Polls once to advance that
+     * rebalance.
+     */
     private boolean isLastWord(
             KafkaConsumer<?, ?> consumer, Map<TopicPartition, OffsetAndMetadata> last, boolean mayTryAgain) {
         try {
@@ -183,9 +185,9 @@ final class Partitions {
     }
 
     /**
-     * Gives some back.
+     * Releases revoked or lost partitions.
      *
-     * @param stillOurs whether no other member can have them yet
+     * @param stillOurs false if another member may own them already; nothing is committed then
      */
     void giveUp(KafkaConsumer<?, ?> consumer, Collection<TopicPartition> partitions, boolean stillOurs) {
         Map<TopicPartition, OffsetAndMetadata> last = forget(partitions);
@@ -200,12 +202,12 @@ final class Partitions {
 
     private static void warn(Map<TopicPartition, OffsetAndMetadata> last, KafkaException notCommitted) {
         LOG.warn(
-                "Offsets not committed, the next owner reads rows again and runs the first ones one at a time: {}",
+                "Final offset commit failed for {}; the next owner rereads rows and runs the first ones one at a time",
                 last.keySet(),
                 notCommitted);
     }
 
-    /** Nothing of them runs from now on; what is to be committed last. */
+    /** Drops the queued rows of these partitions and returns their final offsets. */
     private Map<TopicPartition, OffsetAndMetadata> forget(Collection<TopicPartition> partitions) {
         queues.revoke(
                 partitions.stream().flatMap(each -> begunAs(each).stream()).toList());
@@ -240,7 +242,7 @@ final class Partitions {
         return new OffsetAndMetadata(note.offset(), note.text(Math.min(noteChars, each)) + starts.tag(partition));
     }
 
-    /** A broker may be told to take less than is usual; the next commit has shorter lists, at last none. */
+    /** Adapts to a broker with low size limits: later commits list fewer unfinished rows, eventually none. */
     private void shortNotes() {
         if (noteChars == CommitNote.MOST_CHARS) {
             LOG.warn(

@@ -9,15 +9,15 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the records of one intake's topics. */
+/** Filters and decodes the Kafka records that an executor consumes. */
 interface RecordReader {
 
-    /** Whether a record is about rows of this intake at all; others pass unread. */
+    /** Whether the record is meant for this consumer. Other records are skipped without decoding. */
     boolean wants(ConsumerRecord<byte[], byte[]> record);
 
     DueRecord decode(ConsumerRecord<byte[], byte[]> record) throws Unreadable;
 
-    /** A record does not describe a due row; the message says why. */
+    /** Thrown if a required header is missing or invalid. */
     final class Unreadable extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -30,24 +30,24 @@ interface RecordReader {
         try {
             return UUID.fromString(headers.text(HeaderName.CE_ID).orElse(""));
         } catch (IllegalArgumentException notAnId) {
-            throw new Unreadable("it needs ce_id (a UUID)");
+            throw new Unreadable("header ce_id is missing or not a UUID");
         }
     }
 
     static Place place(Headers headers, HeaderName name) throws Unreadable {
-        return headers.place(name).orElseThrow(() -> new Unreadable("it needs " + name.key()));
+        return headers.place(name).orElseThrow(() -> new Unreadable("missing or invalid header " + name.key()));
     }
 
     static int turn(Headers headers) throws Unreadable {
         return headers.smallNumber(HeaderName.TURN)
-                .orElseThrow(() -> new Unreadable("a released row needs tailrace-turn"));
+                .orElseThrow(() -> new Unreadable("a redelivered record needs the header tailrace-turn"));
     }
 
     /** PostgreSQL refuses a text with a NUL character, so a claim with such a key would be retried for ever. */
     static @Nullable String orderingKey(Headers headers) throws Unreadable {
         String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse(null);
         if (key != null && key.indexOf(0) >= 0) {
-            throw new Unreadable("ce_partitionkey holds a NUL character, which no row's key does");
+            throw new Unreadable("header ce_partitionkey contains a NUL character");
         }
         return key;
     }

@@ -19,10 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a subscription offsets for routed topics that have grown or were created again. Thread-safe.
+ * Initializes a subscription's offsets for topics that are new, have gained partitions or were recreated. Thread-safe.
  *
- * <p>The operations topic keeps id and partition count of each topic, which tells a new partition from a lost offset. Commits carry a tag
- * of the topic id, because a member may commit a position of the deleted topic to its successor.
+ * <p>The operations topic stores each topic's id and partition count, which distinguishes a new partition from a lost
+ * offset. Commits carry a hash of the topic id: Kafka accepts them by name, so a position in a deleted topic could
+ * reach its successor.
  */
 public record RoutedOffsets(
         TailraceConfig config, String group, Admin admin, Consumer<Map<TopicPartition, OffsetAndMetadata>> committing) {
@@ -43,7 +44,6 @@ public record RoutedOffsets(
                 && !offset.metadata().endsWith(tag);
     }
 
-    /** For topics that the group has not read yet. */
     public GroupBeginning beginning() {
         return new GroupBeginning(admin, config, group, committing, Intake.inTransactions(config));
     }
@@ -79,7 +79,7 @@ public record RoutedOffsets(
         Map<TopicPartition, OffsetAndMetadata> first = new HashMap<>();
         Map<String, String> current = new HashMap<>();
         Ask.await(admin.describeTopics(topics).allTopicNames()).forEach((name, topic) -> {
-            // Release 0.1.0 stored no count: the highest partition with an offset stands for it.
+            // Release 0.1.0 stored no partition count, so infer it from the highest partition with an offset.
             int withOffsets = committed.keySet().stream()
                     .filter(each -> each.topic().equals(name))
                     .mapToInt(each -> each.partition() + 1)

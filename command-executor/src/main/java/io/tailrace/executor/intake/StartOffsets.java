@@ -22,9 +22,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Decides where and when one client starts to read its partitions. For the intake's thread.
- */
+/** Decides at which offset, and when, a consumer starts to read each assigned partition. Consumer thread only. */
 final class StartOffsets {
 
     private static final Logger LOG = LoggerFactory.getLogger(StartOffsets.class);
@@ -33,7 +31,7 @@ final class StartOffsets {
     private final Feed feed;
     private final Duration timeout;
 
-    /** By routed topic, as the current client first saw them. */
+    /** The id hash of each routed topic, as the current consumer first saw it. */
     private final Map<String, String> tags = new HashMap<>();
 
     private final PartitionBarriers barriers = new PartitionBarriers(this::highWatermarks);
@@ -50,7 +48,7 @@ final class StartOffsets {
         barriers.clear();
     }
 
-    /** Whether a topic was created again, so that the client's positions are invalid. */
+    /** Whether a topic was recreated, which invalidates the consumer's positions. */
     boolean isOutdated() {
         return tags.entrySet().stream()
                 .anyMatch(each -> !each.getValue().equals(feed.tags().getOrDefault(each.getKey(), each.getValue())));
@@ -92,7 +90,7 @@ final class StartOffsets {
         return readable;
     }
 
-    /** High watermarks: committed events of a moved key may stand behind another router's open transaction. */
+    /** Not the last stable offsets: committed events of a moved key may follow another router's open transaction. */
     private Map<TopicPartition, Long> highWatermarks(List<TopicPartition> lower) {
         try (Admin admin = Clients.admin(config.kafka())) {
             return Ask.offsets(admin, lower, OffsetSpec.latest());

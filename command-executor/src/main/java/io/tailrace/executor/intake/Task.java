@@ -4,12 +4,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A due record on its way through this process. It stays in the queue of its key until the work says that it is finished, and holds
- * its partition's offset until {@link #pass}. One worker at a time has it; {@link #pass} and {@link #comeAgain} are for any thread.
+ * A due record that is queued or running in this executor, with its local retry state.
+ *
+ * <p>It stays in its key's queue until reported as finished, and holds back the partition's committed offset until
+ * {@link #pass}. Used by one worker at a time; {@link #pass} and {@link #comeAgain} may be called from any thread.
  */
 public final class Task {
 
-    /** What the work remembers of a task between two looks at it. A work has one class for all of its memos; the task only keeps them. */
+    /** State that a {@link Work} keeps between runs of a task. Each implementation uses a single attachment class. */
     public interface Memo {}
 
     private final DueRecord record;
@@ -26,17 +28,14 @@ public final class Task {
         this.queues = queues;
     }
 
-    /** What was read. */
     public DueRecord record() {
         return record;
     }
 
-    /** What the work wanted to remember, if anything; of the class of which it gives its memos. */
     public <M extends Memo> Optional<M> memo(Class<M> type) {
         return Optional.ofNullable(memo).map(type::cast);
     }
 
-    /** Remembers this until the task comes again, in the place of what was remembered before. */
     public void memo(Memo value) {
         this.memo = value;
     }
@@ -45,30 +44,29 @@ public final class Task {
         return memo != null;
     }
 
-    /** How often in a row it has stepped back. */
+    /** Returns the number of consecutive backoffs. */
     public int stepsBack() {
         return stepsBack;
     }
 
-    /** It steps back once more. */
     public int countStepBack() {
         return ++stepsBack;
     }
 
-    /** The offset may pass this record. */
+    /** Allows the committed offset to advance past this record. */
     public void pass() {
         assignment.watermark().settled(record.offset());
     }
 
     /**
-     * A finished task is not finished after all, because its answer did not get through: it goes back to the head of its queue, and its claim
-     * will find what was stamped.
+     * Returns a finished task to the front of its queue because its reply was not delivered. The next claim rebuilds
+     * the reply from the row.
      */
     public void comeAgain() {
         queues.putBack(this);
     }
 
-    /** Whether it may have killed the last owner of its partition: it is the only such row that runs now. */
+    /** Whether this row may have crashed the partition's previous owner. Only one suspect runs at a time. */
     public boolean isSuspect() {
         return suspect;
     }
@@ -77,7 +75,7 @@ public final class Task {
         this.suspect = isOne;
     }
 
-    /** A suspect runs now. When some have and did nothing, the others of its partition are suspects no more. */
+    /** Records that this suspect's handler runs. Isolation ends once enough suspects have run without a crash. */
     public void countSuspect() {
         counted = true;
     }
@@ -86,7 +84,7 @@ public final class Task {
         return counted;
     }
 
-    /** Whether its partition is another member's by now, as far as this one has heard. */
+    /** Whether the partition is known to be revoked. The broker may have reassigned it earlier. */
     public boolean isRevoked() {
         return assignment.isRevoked();
     }

@@ -13,43 +13,44 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * How far a partition has been read and settled: which rows are to be queued, where to read next, and the offset and note to commit. The
- * offset is that of the first record that is not settled. Thread-safe.
+ * Tracks the unfinished records of one partition to decide which to queue, where to read next and which offset to
+ * commit.
  *
- * <p>When a record may pass, and what a crash between two steps leaves behind:
+ * <p>A record is settled once it never needs to be read again. The committed offset is that of the first unsettled
+ * record. Thread-safe.
  *
  * <table>
  * <caption>Crash points</caption>
- * <tr><th>crash after</th><th>the next owner reads the record again and</th></tr>
- * <tr><td>it was read, before its claim</td><td>runs it: nothing has happened</td></tr>
- * <tr><td>its claim, before the commit</td><td>runs it: the database has rolled back</td></tr>
- * <tr><td>COMPLETED committed, before the offset (direct row)</td><td>finds it settled and lets it pass</td></tr>
- * <tr><td>COMPLETED committed, before {@code done} was acknowledged (released row)</td><td>finds it settled and answers</td></tr>
- * <tr><td>a waiting or dead stamp committed, before its answer was acknowledged</td><td>meets the turn fence and answers
- * again from the row</td></tr>
- * <tr><td>the answer was acknowledged, before the offset</td><td>answers again: the lane drops what is not a higher turn</td></tr>
- * <tr><td>the offset or a note that does not list it was committed</td><td>passes over it</td></tr>
+ * <tr><th>crash</th><th>the next owner</th></tr>
+ * <tr><td>before the claim</td><td>runs the row</td></tr>
+ * <tr><td>between claim and database commit</td><td>runs the row, which was rolled back</td></tr>
+ * <tr><td>after a direct row completed</td><td>finds it completed and skips it</td></tr>
+ * <tr><td>after a row from a lane completed</td><td>finds it completed and replies {@code done}</td></tr>
+ * <tr><td>between a waiting or dead stamp and its reply</td><td>finds a higher revision and rebuilds the reply from the
+ * row</td></tr>
+ * <tr><td>between reply and offset commit</td><td>replies again; the lane drops the duplicate revision</td></tr>
+ * <tr><td>after the offset, or metadata that omits the record, was committed</td><td>skips the record</td></tr>
  * </table>
  *
- * <p>A key whose handler is slow must not stop the others of its partition, so it may queue {@link #KEY_FULL} rows and a part of the
- * partition's bytes, and no more: the rows behind them are left in the topic, reading goes on, and when the key has room again it is read once more from the first one that
- * was left. Meanwhile its younger rows are left too, whatever room there is: the rows of a key are queued in their order. A note makes
- * the start of the next owner such a reading: from the first unfinished row on, for the keys that it lists.
+ * <p>A slow key must not stall its partition, so it may queue only {@link #KEY_FULL} rows and a share of the bytes. Its
+ * further rows are deferred: they stay in the topic while reading continues. When the key has room, the consumer seeks
+ * back to the first deferred row; a second consumer would add a second position to track. Until then all newer rows of
+ * the key are deferred too, which keeps their order. A new owner starts with such a reread for the keys listed in the
+ * offset metadata.
  */
 public final class Watermark {
 
-    /** Rows of a key that are queued, at most. */
     static final int KEY_FULL = 200;
 
-    /** When so few are left of them, what was left in the topic is fetched. */
+    /** Deferred rows are reread when their key's queue has shrunk to this size. */
     static final int KEY_ROOM = 100;
 
-    /** Queued rows at which the partition is paused, and at which it goes on: several times what one key may queue. */
+    /** Queued rows at which the partition is paused; several times the limit of one key. */
     private static final int FULL = 1000;
 
     private static final int ROOM = 500;
 
-    /** A key may take this part of the bytes of its partition. */
+    /** A key may use the partition's byte budget divided by this. */
     private static final int KEY_PART = FULL / KEY_FULL;
 
     private final TreeMap<Long, Row> unsettled = new TreeMap<>();
@@ -58,20 +59,22 @@ public final class Watermark {
     private long bytes;
     private final Map<Object, Left> left = new HashMap<>();
 
-    /** Of the last owner's note: first rows of keys that are known when the rows are met. */
+    /**
+     * Each key's first unfinished offset, from the previous owner's metadata. The key is unknown until that record is
+     * read.
+     */
     private final TreeSet<Long> listed;
 
-    /** Everything before it has been read, and is settled unless it is in one of the above. */
+    /** All records below this offset have been read, and are settled unless tracked above. */
     private long end;
 
-    /** What the client reads next. */
+    /** The consumer's position. */
     private long next;
 
     private boolean rereading;
 
     private record Row(Object key, long bytes) {}
 
-    /** What a key has queued. */
     private record Queued(int rows, long bytes) {
 
         private static final Queued NOTHING = new Queued(0, 0);
@@ -81,15 +84,18 @@ public final class Watermark {
         }
     }
 
-    /** Rows of a key that are still in the topic. */
+    /** The rows of one key that were left in the topic for a later reread. */
     private static final class Left {
-        /** A row of the key before which all are queued or settled; a note lists it, and by it the next owner knows the key. */
+        /**
+         * The key's rows before this offset are queued or settled. The offset metadata lists it to identify the key to
+         * the next owner.
+         */
         private long row;
 
-        /** What lies below is not to be queued: {@link #row}, or what comes after it when it is queued. */
+        /** The lowest offset to queue: {@link #row}, or the next offset once that row is queued. */
         private long from;
 
-        /** Met no room in this reading: what comes after it must stay too. */
+        /** Set when a row did not fit in this pass, so the key's later rows must be deferred too. */
         private boolean stopped;
 
         private Left(long row, boolean stopped) {
@@ -105,9 +111,9 @@ public final class Watermark {
     }
 
     /**
-     * Goes on where somebody stood: the first record to be offered is that at the offset, or the first after it.
+     * Resumes from a committed offset and its metadata.
      *
-     * @param mostBytes that queued rows may take; asked again and again
+     * @param mostBytes the current heap budget for queued rows
      */
     Watermark(CommitNote stood, LongSupplier mostBytes) {
         this.mostBytes = mostBytes;
@@ -118,11 +124,11 @@ public final class Watermark {
     }
 
     /**
-     * A row was read.
+     * Registers a polled row.
      *
-     * @param key whose rows are to be queued in order; equal to no other for a row without one
-     * @param size what it takes of the heap while it is queued, in bytes
-     * @return whether it is to be queued now; if not it is settled, queued or left
+     * @param key see {@link DueRecord#queueKey}
+     * @param size estimated heap size in bytes
+     * @return true to queue the row now; false if it is deferred, already queued or settled
      */
     synchronized boolean offer(long offset, Object key, long size) {
         boolean fresh = advance(offset);
@@ -150,13 +156,16 @@ public final class Watermark {
         return true;
     }
 
-    /** A record was read that is nothing to us; false if that was known. */
+    /** Registers a record that needs no processing. Returns false if it was read before. */
     synchronized boolean passOver(long offset) {
         listed.remove(offset);
         return advance(offset);
     }
 
-    /** All before it has been offered: the client also passes what it does not hand out, such as markers of transactions. */
+    /**
+     * Advances past offsets that poll does not return, such as transaction markers. All earlier records must have been
+     * offered.
+     */
     synchronized void readTo(long position) {
         next = Math.max(next, position);
         end = Math.max(end, next);
@@ -164,7 +173,8 @@ public final class Watermark {
 
     private boolean advance(long offset) {
         if (offset < next) {
-            throw new IllegalStateException("offset " + offset + " was read where " + next + " comes next");
+            throw new IllegalStateException(
+                    "offset " + offset + " was read, but offset " + next + " or higher was expected");
         }
         next = offset + 1;
         boolean fresh = offset >= end;
@@ -172,7 +182,7 @@ public final class Watermark {
         return fresh;
     }
 
-    /** A record may pass; a second time changes nothing. */
+    /** Allows the committed offset to advance past a record. Idempotent. */
     synchronized void settled(long offset) {
         Row row = unsettled.remove(offset);
         if (row != null) {
@@ -181,7 +191,10 @@ public final class Watermark {
         }
     }
 
-    /** Where to read instead of straight on; to be asked when what was read has been offered, and to be obeyed. */
+    /**
+     * Starts or ends a reread, and returns the offset to which the consumer must seek, if any. Call after offering all
+     * polled records.
+     */
     synchronized OptionalLong turn() {
         if (rereading) {
             boolean over = next >= end;
@@ -196,8 +209,7 @@ public final class Watermark {
             listed.clear();
             left.values().removeIf(key -> !key.stopped);
         }
-        // Only those that have room: another one may stand far behind, and reading from there would hold up all keys
-        // for nothing.
+        // Only keys with room: a full key may be far behind, and rereading from there would delay all keys needlessly.
         List<Left> ready = left.entrySet().stream()
                 .filter(key -> hasRoom(key.getKey()))
                 .map(Map.Entry::getValue)
@@ -216,7 +228,7 @@ public final class Watermark {
         return now.rows() <= KEY_ROOM && now.bytes() <= mostBytes.getAsLong() / KEY_PART / 2;
     }
 
-    /** What to commit now. Its offset never falls. */
+    /** Returns the offset and metadata to commit. The offset never decreases. */
     synchronized CommitNote note() {
         TreeMap<Long, Object> rows = new TreeMap<>();
         unsettled.forEach((offset, row) -> rows.put(offset, row.key()));
@@ -232,7 +244,7 @@ public final class Watermark {
         return new CommitNote(true, position(), end, firsts);
     }
 
-    /** The offset of {@link #note}: of the first record that is not settled, or of the next one. */
+    /** Returns the offset of the first unsettled record, or the next unread offset if all are settled. */
     synchronized long position() {
         long first = end;
         if (!unsettled.isEmpty()) {
@@ -247,17 +259,14 @@ public final class Watermark {
         return first;
     }
 
-    /** Whether no more is to be read for now. */
     synchronized boolean isFull() {
         return unsettled.size() >= FULL || bytes >= mostBytes.getAsLong();
     }
 
-    /** Whether reading may go on after {@link #isFull}. */
     synchronized boolean hasRoom() {
         return unsettled.size() <= ROOM && bytes <= mostBytes.getAsLong() / 2;
     }
 
-    /** Records that were queued and may not pass yet. */
     synchronized int open() {
         return unsettled.size();
     }

@@ -4,42 +4,45 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** What is done with the head of a queue. Called by many workers at the same time, for different queues. */
+/** Processes the rows at the front of a key's queue. Workers call it concurrently for different queues. */
 public interface Work {
 
-    /** Does it. Throws only for bugs; the head then comes again later. */
+    /**
+     * Processes the head, and optionally rows after it. An exception indicates a bug; the head is then retried after a
+     * delay.
+     */
     Outcome run(Turn turn);
 
-    /** These were looked at and do not come again: their partition is gone, or all stops. Called while no worker has them, and before anybody else does. */
+    /**
+     * Cleans up tasks with an attachment that are dropped on revocation or shutdown. No worker has them during the
+     * call.
+     */
     default void forgotten(List<Task> tasks) {}
 
-    /** The head of a queue, and what stands behind it. */
+    /** A worker's exclusive view of one key's queue, valid until {@link Work#run} returns. */
     interface Turn {
 
-        /** First in the queue; nobody else touches the queue until the outcome is there. */
         Task head();
 
-        /** What is queued behind the head now, in order; empty for a row without a key. */
+        /** Returns the tasks after the head, in order; empty for an unkeyed row. */
         List<Task> behind(int most);
 
-        /** Whether more of this queue may begin; false when it is to be given back: the partition is gone, the database is down, or all stops. */
+        /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
         boolean goesOn();
     }
 
     /**
-     * What became of it, and of some behind it if they were run too.
+     * Tells the pool how to continue with a queue.
      *
-     * @param finished tasks that leave the queue: their offsets pass when they are told to
-     * @param again after how long the queue is looked at again; empty for at once
+     * @param finished tasks to remove; their offsets are settled separately by {@link Task#pass}
+     * @param again delay before the queue runs again; empty for none
      */
     record Outcome(List<Task> finished, Optional<Duration> again) {
 
-        /** These are finished, the next one is welcome. */
         public static Outcome finished(List<Task> tasks) {
             return new Outcome(tasks, Optional.empty());
         }
 
-        /** Nothing is finished; the same head comes again. */
         public static Outcome again(Duration after) {
             return new Outcome(List.of(), Optional.of(after));
         }

@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notes on dead rows that their {@code dead} answer was acknowledged. Thread-safe. An answer that a crash prevents is not lost: the
- * offset has not passed its record, and the next owner of the partition finds the row dead and answers again. A note that is lost stays
- * null; the upkeep of the source then has the letter written once more, under the same key.
+ * Sets {@code announced_at} on dead rows, in batches, once Kafka has acknowledged their {@code dead} reply.
+ * Thread-safe.
+ *
+ * <p>After a crash before the reply, the partition's next owner finds the row dead and replies again. If only this
+ * update is lost, upkeep has the dead letter published again under the same key.
  */
 public final class Announcer implements AutoCloseable {
 
@@ -25,7 +27,7 @@ public final class Announcer implements AutoCloseable {
 
     private static final Duration EVERY = Duration.ofMillis(100);
 
-    /** More than this while the database is away are not noted. */
+    /** Further acknowledgements are dropped, for example during a database outage. */
     private static final int MOST = 10_000;
 
     private record Dead(UUID id, int turn) {}
@@ -35,7 +37,7 @@ public final class Announcer implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final List<Dead> pending = new ArrayList<>();
 
-    /** Starts its timer. */
+    /** Starts the flush timer. */
     public Announcer(DataSource pool, RowTable table) {
         this.pool = pool;
         this.table = table;
@@ -43,7 +45,6 @@ public final class Announcer implements AutoCloseable {
         timer.scheduleWithFixedDelay(this::flush, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** The answer of a row that is dead at this turn was acknowledged. */
     public void announced(UUID id, int turn) {
         synchronized (pending) {
             if (pending.size() < MOST) {
@@ -60,7 +61,7 @@ public final class Announcer implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // Otherwise the timer is still at it: two would take the same notes off the list twice.
+        // A flush concurrent with the timer's would remove the batch from the list twice.
         if (timer.isTerminated()) {
             flush();
         }
@@ -84,7 +85,7 @@ public final class Announcer implements AutoCloseable {
                 pending.subList(0, batch.size()).clear();
             }
         } catch (SQLException | RuntimeException later) {
-            LOG.debug("Announcements are noted later: {}", batch.size(), later);
+            LOG.debug("Could not mark {} dead letters as published; retrying", batch.size(), later);
         }
     }
 }

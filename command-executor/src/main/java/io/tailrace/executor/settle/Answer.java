@@ -8,13 +8,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record for the retry topic, or for another executor.
+ * A Kafka record that reports a row's outcome to the router, or forwards the row to another executor.
  *
- * @param kind what it says
- * @param key of the record it answers
- * @param value payload of the row, absent when the row has none or the record brought none
- * @param headers business headers and delivery headers
- * @param peer partition of the executor that it is forwarded to; null for the retry topic
+ * @param key the key of the due record
+ * @param value the row's payload; null if it has none or it is omitted
+ * @param peer the partition to forward to; null for the router's retry topic
  */
 public record Answer(
         Kind kind,
@@ -23,12 +21,12 @@ public record Answer(
         Headers headers,
         @Nullable TopicPartition peer) {
 
-    /** For the retry topic. */
+    /** Creates a reply to the router. */
     public Answer(Kind kind, Bytes key, @Nullable Bytes value, Headers headers) {
         this(kind, key, value, headers, null);
     }
 
-    /** The same, of a row whose key stops when it is a dead letter. */
+    /** Returns a copy that tells the router to stop the key if this row becomes a dead letter. */
     public Answer halting() {
         return new Answer(kind, key, value, headers.with(HeaderName.HALTS, "true"));
     }

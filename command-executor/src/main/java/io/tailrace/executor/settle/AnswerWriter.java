@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes answers, acknowledged by all in-sync replicas, in order per key. Thread-safe. */
+/** Produces the executor's replies to Kafka, in order per key and acknowledged by all in-sync replicas. Thread-safe. */
 public final class AnswerWriter implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AnswerWriter.class);
 
-    /** A session divided by this is how long a worker may stand when the broker is away. */
+    /** A send blocks a worker for at most the session timeout divided by this. */
     private static final int BLOCK_PART = 4;
 
-    /** A session divided by this is how long an answer may be on its way; one that is not acknowledged by then is made again from the row. */
+    /** The delivery timeout is the session timeout divided by this. A reply that times out is rebuilt from its row. */
     private static final int DELIVERY_PART = 2;
 
     private final LastingProducer producer;
@@ -40,8 +40,9 @@ public final class AnswerWriter implements AutoCloseable {
     /**
      * Connects in the background.
      *
-     * @param topic where the lanes of these rows hear it
-     * @param session see {@link Replies}: an answer that is overtaken by a new owner of its partition must not come behind it
+     * @param topic the channel's retry topic
+     * @param session the consumer's session timeout, which bounds delivery so that a reply cannot arrive after the next
+     *     owner's; see {@link Replies}
      */
     public AnswerWriter(TailraceConfig config, String topic, ExecutorMetrics metrics, Duration session) {
         this.topic = topic;
@@ -53,18 +54,17 @@ public final class AnswerWriter implements AutoCloseable {
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, delivery);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, session.toMillis() / BLOCK_PART);
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
-        // A partition that is new may refuse the first batch and take the second; then the first is out of sequence for
-        // ever.
+        // A new partition may reject the first batch and accept the second, leaving the first permanently out of
+        // sequence.
         settings.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
         this.producer = new LastingProducer(settings);
     }
 
     /**
-     * Sends one; exactly one of the two is called, from any thread, now or later.
+     * Sends a reply. Exactly one callback runs, on any thread, possibly before this method returns.
      *
-     * @param acknowledged it is safe
-     * @param lost it may not have got through
+     * @param lost runs if delivery failed or is uncertain
      */
     public void send(Answer answer, Runnable acknowledged, Runnable lost) {
         try {
@@ -84,7 +84,7 @@ public final class AnswerWriter implements AutoCloseable {
         }
     }
 
-    /** Waits for what was sent; what is not acknowledged by then is answered by the next owner of the row. */
+    /** Waits briefly for pending sends. The partition's next owner repeats unacknowledged replies. */
     @Override
     public void close() {
         producer.close(Duration.ofSeconds(3));
@@ -92,7 +92,7 @@ public final class AnswerWriter implements AutoCloseable {
 
     private void failed(Answer answer, Exception failure, Runnable acknowledged, Runnable lost) {
         if (failure instanceof RecordTooLargeException && answer.value() != null) {
-            // A payload that no topic takes must not hold up its key for ever: the row still has it.
+            // An oversized payload must not block its key. Omit it: the row still has it.
             send(
                     new Answer(
                             answer.kind(),
@@ -112,11 +112,11 @@ public final class AnswerWriter implements AutoCloseable {
     private synchronized void edge(@Nullable Exception failure) {
         if (failure != null && !failing) {
             LOG.warn(
-                    "Answers do not get through to {}, they are made again from the rows until they do: {}",
+                    "Cannot send replies to {}; retrying until they are delivered: {}",
                     topic,
                     failure + KafkaErrors.advice(failure));
         } else if (failure == null && failing) {
-            LOG.info("Answers get through to {} again", topic);
+            LOG.info("Sending replies to {} works again", topic);
         }
         failing = failure != null;
     }

@@ -21,17 +21,19 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Words the answers to a due record. Pure. An answer carries the record it answers, with delivery headers replaced: what the last failure
- * left on a record stays until the row succeeds or fails anew.
+ * Builds the reply to the router for each outcome of a row. Stateless.
+ *
+ * <p>A reply copies the due record and replaces its delivery headers. The headers of the last failure remain until the
+ * row succeeds or fails again.
  */
 public final class Answers {
 
     private static final String STAGE = "handler";
 
-    /** Where the frames begin in what {@link ErrorTrail} keeps of a stack. */
+    /** Matches the start of a stack frame in an {@link ErrorTrail}. */
     private static final Pattern FRAME = Pattern.compile("\\n\\s+at ");
 
-    /** What a record that is completed has from the row, or not at all. */
+    /** Headers that are replaced or removed when a reply is filled in from the database row. */
     private static final List<HeaderName> OF_THE_ROW = List.of(
             HeaderName.CONTENT_TYPE,
             HeaderName.CE_TENANTID,
@@ -44,10 +46,10 @@ public final class Answers {
     private Answers() {}
 
     /**
-     * The row failed or was put off, and waits until it is due again.
+     * Builds the reply for a row that failed or was snoozed, and waits for its retry.
      *
-     * @param row as it was claimed; absent only when nothing but the stamp is known
-     * @param trail of the failure; absent when it was put off without one
+     * @param row the claimed row; null if only the stamp is known
+     * @param trail the failure; null for a snooze
      */
     public static Answer waits(DueRecord due, @Nullable CommandRow row, Stamp stamp, @Nullable ErrorTrail trail) {
         Headers.Builder headers = stamped(due, Kind.FAILED, stamp).put(HeaderName.WAIT, stamp.waitMillis());
@@ -59,9 +61,9 @@ public final class Answers {
     }
 
     /**
-     * The row stands behind a waiting one.
+     * Builds the reply for a row that is blocked by an earlier row of its key.
      *
-     * @param met the row it met, absent when that has gone since
+     * @param met the blocking row; null if it no longer exists
      */
     public static Answer behind(DueRecord due, @Nullable CommandRow row, Stamp stamp, @Nullable UUID met) {
         Headers.Builder headers = stamped(due, Kind.BEHIND, stamp);
@@ -71,7 +73,7 @@ public final class Answers {
         return answer(due, row, Kind.BEHIND, headers);
     }
 
-    /** The row is not due by the clock of the database; nothing was stamped. */
+    /** Builds the reply for a row that is not yet due by the database clock. The row is not stamped. */
     public static Answer early(DueRecord due, CommandRow row, long waitMillis) {
         CommandRow.Progress progress = row.progress();
         Headers.Builder headers = fresh(due, Kind.EARLY)
@@ -87,7 +89,7 @@ public final class Answers {
         return answer(due, row, Kind.EARLY, headers);
     }
 
-    /** A released row is done, or was found done or cancelled. */
+    /** Builds the reply for a row from a lane that is completed or cancelled. */
     public static Answer done(DueRecord due, CommandRow row) {
         Headers.Builder headers = fresh(due, Kind.DONE)
                 .put(HeaderName.TURN, Math.max(row.progress().turn(), due.row().turn()))
@@ -95,16 +97,16 @@ public final class Answers {
         // The router then dispatches only the next row of the key.
         due.headers().text(HeaderName.FORWARDED_BY).ifPresent(by -> headers.put(HeaderName.FORWARDED_BY, by));
         if (due.row().event() == null) {
-            // By it the scrub knows the row's secrets.
+            // The scrubber looks up the secret fields by command name.
             headers.put(HeaderName.CE_TYPE, row.name());
         }
-        // Of a row that is found settled no more than that was read.
+        // Pass no row: the claim does not read the payload of a finished row.
         return answer(due, null, Kind.DONE, headers);
     }
 
     /**
-     * Whether a command no longer waits where its record says: it was rescheduled, and may wait at another place by now. A record at turn 0 is
-     * from no lane; with it the router asks where the command waits.
+     * Whether a command was rescheduled and no longer has the place in its record. A record at revision 0 is not from a
+     * lane: the router sends it to ask for the command's place.
      */
     public static boolean hasLeftItsPlace(DueRecord due, CommandRow row) {
         Place place = row.progress().place();
@@ -113,7 +115,10 @@ public final class Answers {
                 && (place == null || (isFromLane && !place.equals(due.row().place())));
     }
 
-    /** A released row was put off since. Done at the turn of the record, and not at that of the row: what comes of it later is news. */
+    /**
+     * Builds the reply that removes a rescheduled row from its lane. It uses the record's revision, not the row's, so
+     * that later replies are not dropped as duplicates.
+     */
     public static Answer left(DueRecord due) {
         Headers.Builder headers = fresh(due, Kind.DONE)
                 .put(HeaderName.TURN, due.row().turn())
@@ -121,7 +126,7 @@ public final class Answers {
         return answer(due, null, Kind.DONE, headers);
     }
 
-    /** The record itself, for another executor to run and answer. */
+    /** Builds a copy of the record for another executor, which runs the row and replies. */
     public static Answer forwarded(DueRecord due, TopicPartition peer, String forwardedBy) {
         return new Answer(
                 Kind.REDELIVERY,
@@ -131,12 +136,12 @@ public final class Answers {
                 peer);
     }
 
-    /** The row was stamped dead. */
+    /** Builds the reply for a row that was stamped dead. */
     public static Answer dead(DueRecord due, CommandRow row, Stamp stamp, Reason reason, ErrorTrail trail) {
         Headers.Builder headers = stamped(due, Kind.DEAD, stamp).put(HeaderName.REASON, reason.text());
         describe(headers, trail);
         if (due.row().bury()) {
-            // It was given up before any handler saw it: who did that says where.
+            // The row was rejected before it reached a handler, so keep the original stage.
             headers.putIfPresent(
                     HeaderName.STAGE, due.headers().text(HeaderName.STAGE).orElse(null));
         }
@@ -144,7 +149,7 @@ public final class Answers {
         return answer(due, row, Kind.DEAD, headers);
     }
 
-    /** There is no row. */
+    /** Builds the dead-letter reply for a record whose row does not exist. */
     public static Answer gone(DueRecord due, Claim claim) {
         ClaimRequest row = due.row();
         ErrorTrail trail =
@@ -157,7 +162,7 @@ public final class Answers {
         return answer(due, null, Kind.DEAD, headers);
     }
 
-    /** Another worker stamped this turn: says of a row that waits or is dead what the row says. */
+    /** Rebuilds the reply for a waiting or dead row that an earlier run already stamped. */
     public static Answer repeated(DueRecord due, Claim claim) {
         CommandRow row = claim.theRow();
         Stamp stamp = asStamped(due, claim);
@@ -170,7 +175,7 @@ public final class Answers {
         return waits(due, row, stamp, row.progress().error() == null ? null : trailOf(row));
     }
 
-    /** The trail that a row kept: {@code last_error} begins with what an exception prints first. */
+    /** Parses {@code last_error}, which has the format of a printed stack trace. */
     static ErrorTrail trailOf(CommandRow row) {
         String error = Objects.requireNonNullElse(row.progress().error(), "");
         Matcher frame = FRAME.matcher(error);
@@ -185,7 +190,7 @@ public final class Answers {
                 hasStack ? error : "");
     }
 
-    /** What is kept of a trail in {@code last_error}. */
+    /** Formats a failure for the {@code last_error} column. */
     public static String lastError(ErrorTrail trail) {
         String head = trail.message().isEmpty() ? trail.errorClass() : trail.errorClass() + ": " + trail.message();
         String text = trail.stack().startsWith(trail.errorClass())
@@ -223,7 +228,7 @@ public final class Answers {
         return headers;
     }
 
-    /** The record's headers without those that speak of one delivery only. */
+    /** Copies the record's headers, except those that apply to a single delivery. */
     private static Headers.Builder fresh(DueRecord due, Kind kind) {
         return due.headers().toBuilder()
                 .remove(HeaderName.CONTROL)
@@ -250,11 +255,11 @@ public final class Answers {
     }
 
     /**
-     * A record that says nothing of its row but the id (an operator moved the row, or another one met it) is completed from the row, so
-     * that a dead letter is whole and hides the row's own secrets. What it says of name, origin and headers may be another row's. An
-     * event has no such row.
+     * Builds a reply, taking payload, name, origin and headers from the command's row if the record has only its id.
+     * Such records result from operator actions or blocked rows, and may carry another row's headers. A dead letter
+     * needs the row's own to be complete and correctly redacted. Events are never filled in.
      *
-     * @param row if its payload was read
+     * @param row null if its payload was not read
      */
     private static Answer answer(DueRecord due, @Nullable CommandRow row, Kind kind, Headers.Builder headers) {
         if (row == null || due.value() != null || due.row().event() != null || saysThatThereIsNone(due)) {
@@ -272,7 +277,7 @@ public final class Answers {
         return new Answer(kind, due.key(), payload, whole.build());
     }
 
-    /** Such a record came with all that its row has. */
+    /** Such a record is complete even though it has no value. */
     private static boolean saysThatThereIsNone(DueRecord due) {
         return due.headers().text(HeaderName.PAYLOAD).filter("null"::equals).isPresent();
     }

@@ -11,17 +11,20 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A row's own headers as they go out on its records. Total: what cannot go out is left out, as it is when the row is captured. */
+/**
+ * Converts a row's JSON {@code headers} column to Kafka headers. Never throws: invalid and reserved headers are
+ * dropped, as they are when the row is captured.
+ */
 public final class OwnHeaders {
 
-    /** Names and values together, in bytes of UTF-8; of a row with more none go out. */
+    /** Limit on all names and values together, in UTF-8. If it is exceeded, all headers are dropped. */
     private static final int MAX_BYTES = 16 * 1024;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private OwnHeaders() {}
 
-    /** Of the column, a JSON object from text to text. */
+    /** Parses a JSON object with string values. */
     public static List<Headers.Entry> of(@Nullable String json) {
         List<Headers.Entry> entries = new ArrayList<>();
         int bytes = 0;

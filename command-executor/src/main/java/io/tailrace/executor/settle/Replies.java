@@ -8,19 +8,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends answers and lets offsets pass when they are safe. Thread-safe.
+ * Sends a task's reply to the router and settles the task's offset once Kafka acknowledges it. Thread-safe.
  *
- * <p>An answer repeats what a row said, and a row that waits or is dead may say something else later. While the partition is ours
- * nobody else answers its record, so that nobody acts on the row before our answer is there. A process that stood still for long may
- * have lost the partition without knowing it: the next owner has answered, an operator has requeued the dead row, it is done, its lane is
- * gone; the answer that was about to be sent would bury it again. So what is older than {@link #FRESH_PART} of a session is not sent:
- * the row is claimed again and says what is true now. With what {@link AnswerWriter} allows itself the two are no longer than a session.
+ * <p>A reply about a waiting or dead row can become stale. A stalled process may lose its partition unnoticed; the next
+ * owner replies, an operator replays the dead row, and it completes. The late reply would then make it a dead letter
+ * again. So a reply older than a quarter of the session timeout is dropped and the row is claimed again. That age plus
+ * the timeouts of {@link AnswerWriter} does not exceed the session timeout.
  */
 public final class Replies {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replies.class);
 
-    /** A session divided by this is how long an answer stays true unsent. */
+    /** The maximum age of an unsent reply is the session timeout divided by this. */
     private static final int FRESH_PART = 4;
 
     private final AnswerWriter writer;
@@ -28,11 +27,7 @@ public final class Replies {
     private final ExecutorMetrics metrics;
     private final long freshNanos;
 
-    /**
-     * Over these two; both stay the caller's to close.
-     *
-     * @param session after which the broker gives the partitions of a silent member to another
-     */
+    /** The caller remains responsible for closing the producer and the recorder. */
     public Replies(AnswerWriter writer, Announcer announcer, ExecutorMetrics metrics, Duration session) {
         this.writer = writer;
         this.announcer = announcer;
@@ -41,17 +36,17 @@ public final class Replies {
     }
 
     /**
-     * Answers a task that is finished with what stays true for ever. Its offset passes when the answer is acknowledged; if it gets lost the task
-     * comes again, and its claim finds what was stamped.
+     * Sends a reply that cannot become stale. If sending fails, the task is resubmitted and its claim rebuilds the
+     * reply.
      */
     public void send(Task task, Answer answer) {
         writer.send(answer, task::pass, task::comeAgain);
     }
 
     /**
-     * As {@link #send(Task, Answer)}, with what was true at a moment.
+     * Like {@link #send(Task, Answer)}, for a reply that can become stale.
      *
-     * @param asOf a {@link System#nanoTime} from before the row's transaction has ended
+     * @param asOf a {@link System#nanoTime} taken before the row's transaction ended
      */
     public void send(Task task, Answer answer, long asOf) {
         if (isTrueStill(task, asOf)) {
@@ -59,10 +54,11 @@ public final class Replies {
         }
     }
 
-    /** As {@link #send(Task, Answer, long)}, for a row that is stamped dead at a turn: the acknowledgement is noted on it. */
+    /** Like {@link #send(Task, Answer, long)}, and also records the acknowledgement on the dead row. */
     public void sendDead(Task task, Answer answer, int turn, long asOf) {
         if (answer.kind() != Kind.DEAD) {
-            throw new IllegalArgumentException("an answer of kind " + answer.kind() + " announces no death");
+            throw new IllegalArgumentException(
+                    "a reply of kind " + answer.kind() + " was passed where DEAD is required");
         }
         if (isTrueStill(task, asOf)) {
             writer.send(
@@ -75,12 +71,15 @@ public final class Replies {
         }
     }
 
-    /** If not, the task comes again; one whose partition was taken away is the next owner's to answer. */
+    /**
+     * Returns true if the reply may be sent. Otherwise resubmits the task, or leaves it to the next owner of a revoked
+     * partition.
+     */
     private boolean isTrueStill(Task task, long asOf) {
         if (System.nanoTime() - asOf <= freshNanos && !task.isRevoked()) {
             return true;
         }
-        LOG.debug("Answer is not sent, it may be true no more: {}", task.record());
+        LOG.debug("Dropping a possibly stale reply; the row will be claimed again: {}", task.record());
         metrics.answerOutdated();
         task.comeAgain();
         return false;

@@ -1,6 +1,6 @@
 /**
- * What became of a row goes back to the router: an answer on the retry topic for every row that waits or died, and for every row
- * that was released. An offset passes only when the answer is acknowledged.
+ * Reports row outcomes to the router on the retry topic. A reply is sent for every waiting or dead row, and for every
+ * row that a lane dispatched. The row's offset is committed only after Kafka acknowledges the reply.
  */
 @NullMarked
 package io.tailrace.executor.settle;

@@ -32,7 +32,7 @@ class AttemptUseTest {
         "25P03, TIMEOUT",
         "25P04, TIMEOUT",
         "57014, TIMEOUT",
-        // The neighbours of those above, and what handlers meet most.
+        // Codes adjacent to those above, and common handler errors.
         "57P04, ATTEMPT",
         "53400, ATTEMPT",
         "25006, ATTEMPT",
@@ -51,13 +51,13 @@ class AttemptUseTest {
         "'', ATTEMPT",
         "0, ATTEMPT"
     })
-    void everyLineOfTheTable(String sqlState, AttemptUse use) {
+    void classifiesSqlState(String sqlState, AttemptUse use) {
         assertThat(AttemptUse.of(sqlState)).isEqualTo(use);
         assertThat(AttemptUse.of(new SQLException("it", sqlState))).isEqualTo(use);
     }
 
     @Test
-    void whatIsNoErrorOfADatabaseUsesAnAttempt() {
+    void errorWithoutSqlStateUsesAttempt() {
         assertThat(AttemptUse.of((String) null)).isEqualTo(AttemptUse.ATTEMPT);
         assertThat(AttemptUse.of(new SQLException("without a state"))).isEqualTo(AttemptUse.ATTEMPT);
         assertThat(AttemptUse.of(new IllegalStateException())).isEqualTo(AttemptUse.ATTEMPT);
@@ -65,14 +65,14 @@ class AttemptUseTest {
     }
 
     @Test
-    void theFirstErrorThatSaysSomethingCounts() {
+    void usesFirstRecognizedSqlStateInCauseChain() {
         SQLException conflict = new SQLException("deadlock", "40P01");
         BatchUpdateException batch = new BatchUpdateException("batch", "23505", 0, new int[0], conflict);
         assertThat(AttemptUse.of(new RuntimeException(batch))).isEqualTo(AttemptUse.CONFLICT);
     }
 
     @Test
-    void aCauseThatIsItsOwnCauseEnds() {
+    void terminatesOnCyclicCauseChain() {
         Exception first = new Exception("first");
         Exception second = new Exception("second", first);
         first.initCause(second);

@@ -9,7 +9,7 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** The database of a test of claims. */
+/** Sets up the schema and opens connections for the claim tests. */
 final class ClaimDatabase {
 
     private ClaimDatabase() {}
@@ -24,7 +24,7 @@ final class ClaimDatabase {
         }
     }
 
-    /** Each in a transaction that its user ends. */
+    /** Opens a connection with auto-commit off. */
     static Connection open(Stack stack) throws SQLException {
         Connection connection = stack.connect();
         connection.setAutoCommit(false);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the row says to a claim, state by state, between two sessions. */
+/** Tests claiming and stamping command rows in each state, including from concurrent sessions. */
 @RealParts
 class ClaimTest {
 
@@ -36,7 +36,7 @@ class ClaimTest {
     }
 
     @Test
-    void oneTransactionAtATimeOnAKeyAndOnARow(Stack stack) throws Exception {
+    void claimLocksKeyAndRow(Stack stack) throws Exception {
         UUID first = insert(stack, "k");
         UUID second = insert(stack, "k");
         UUID unkeyed = insert(stack, null);
@@ -50,7 +50,7 @@ class ClaimTest {
             one.rollback();
             assertThat(claim(one, unkeyed, null, 1, 0)).isEqualTo(Verdict.BUSY);
             assertThat(claim(one, second, "k", 2, 0)).isEqualTo(Verdict.RUN);
-            // A record without the key, or with another, still meets the lock of the row's own.
+            // The row's own key is locked even if the record has no key or a different one.
             two.rollback();
             assertThat(claim(two, first, null, 1, 0)).isEqualTo(Verdict.BUSY);
             assertThat(claim(two, first, "another", 1, 0)).isEqualTo(Verdict.BUSY);
@@ -58,7 +58,7 @@ class ClaimTest {
     }
 
     @Test
-    void theLeaseEndsWithTheTransactionAndEndsIt(Stack stack) throws Exception {
+    void claimTimeoutsAreTransactionLocalAndReleaseLock(Stack stack) throws Exception {
         UUID id = insert(stack, "k");
         List<String> limits = List.of(
                 "idle_in_transaction_session_timeout",
@@ -69,7 +69,7 @@ class ClaimTest {
             List<String> before = settings(connection, limits);
             claim(connection, id, "k", 1, 0);
             assertThat(settings(connection, limits)).containsExactly("7s", "7s", "7s", "10");
-            // A rollback to the handler's savepoint leaves them.
+            // The timeouts survive a rollback to the handler's savepoint.
             table.takeBack(connection);
             assertThat(settings(connection, limits)).containsExactly("7s", "7s", "7s", "10");
             connection.rollback();
@@ -91,7 +91,7 @@ class ClaimTest {
     }
 
     @Test
-    void fenceGuardAndDueDecideInThisOrder(Stack stack) throws Exception {
+    void claimChecksRevisionKeyOrderAndDueTime(Stack stack) throws Exception {
         UUID head = insert(stack, "k");
         UUID next = insert(stack, "k");
         try (Connection connection = ClaimDatabase.open(stack)) {
@@ -103,7 +103,7 @@ class ClaimTest {
             assertThat(stamp.waitMillis()).isBetween(3_599_000L, 3_600_000L);
             connection.commit();
 
-            // Behind what waits with a smaller place; not behind a greater one.
+            // Only a waiting row with a lower place blocks.
             Claim behind = table.claim(connection, request(next, "k", 6, 0));
             assertThat(behind.verdict()).isEqualTo(Verdict.BEHIND);
             assertThat(behind.met()).isEqualTo(head);
@@ -111,12 +111,12 @@ class ClaimTest {
             assertThat(claim(connection, next, "k", 4, 0)).isEqualTo(Verdict.RUN);
             connection.rollback();
 
-            // An older turn is settled, its own is early, whatever place the record names.
+            // An older revision repeats the reply. The current one is early, regardless of the record's place.
             assertThat(claim(connection, head, "k", 5, 0)).isEqualTo(Verdict.REPEAT);
             assertThat(claim(connection, head, "k", 9, 1)).isEqualTo(Verdict.EARLY);
             connection.rollback();
 
-            // What is not due and has no place gets none from those in front of it: it would block its key until then.
+            // A row that is not due gets no place, or it would block its key until it is due.
             execute(connection, "UPDATE tailrace.internal_command SET run_at = 'infinity' WHERE id = '" + next + "'");
             connection.commit();
             assertThat(claim(connection, next, "k", 6, 0)).isEqualTo(Verdict.EARLY);
@@ -136,7 +136,7 @@ class ClaimTest {
     }
 
     @Test
-    void behindStampsOnlyWhatIsPendingAtItsTurnAndFree(Stack stack) throws Exception {
+    void stampsAsBlockedOnlyUnlockedPendingRowsAtSameRevision(Stack stack) throws Exception {
         UUID free = insert(stack, "k");
         UUID moved = insert(stack, "k");
         UUID done = insert(stack, "k");
@@ -168,7 +168,7 @@ class ClaimTest {
     }
 
     @Test
-    void nothingIsStampedByWhoHasLostTheClaim(Stack stack) throws Exception {
+    void lostClaimCannotStamp(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim old = table.claim(connection, request(id, null, 1, 0));
@@ -183,7 +183,7 @@ class ClaimTest {
     }
 
     @Test
-    void aCompletionThatHasLostItsClaimNeverComesToItsCommit(Stack stack) throws Exception {
+    void lostClaimDoesNotCommitHandlerWrites(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack);
                 Connection other = ClaimDatabase.open(stack)) {
@@ -204,7 +204,7 @@ class ClaimTest {
             again = table.claim(connection, request(id, null, 1, 0));
             execute(connection, "CREATE TABLE written_by_the_handler ()");
             assertThat(table.completeAndCommit(connection, again, false)).isTrue();
-            // No commit of the connection: it came with the completion.
+            // No explicit commit: it was sent with the completion.
             assertThat(claim(other, id, null, 1, 0)).isEqualTo(Verdict.SETTLED);
             assertThat(exists(other, "written_by_the_handler")).isTrue();
             assertThat(exists(other, "taken_back")).isFalse();
@@ -212,7 +212,7 @@ class ClaimTest {
     }
 
     @Test
-    void whoFindsARowDoneBringsItToTheDiskByCommitting(Stack stack) throws Exception {
+    void committingClaimOfCompletedRowFlushesWal(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         stack.execute("ALTER SYSTEM SET wal_writer_delay = '10s'");
         stack.execute("SELECT pg_reload_conf()");
@@ -242,7 +242,7 @@ class ClaimTest {
     }
 
     @Test
-    void anErrorOfTheCommitIsThatOfTheCompletion(Stack stack) throws Exception {
+    void completeAndCommitPropagatesCommitError(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack)) {
             execute(
@@ -269,7 +269,7 @@ class ClaimTest {
     }
 
     @Test
-    void whatWouldHideRowsOrEndThemTooSoonIsNamedWithItsFix(Stack stack) throws Exception {
+    void reportsUnmetDatabaseRequirementsWithFix(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             assertThat(table.problems(connection)).isEmpty();
             execute(connection, "SET LOCAL transaction_timeout = '5s'");
@@ -277,7 +277,7 @@ class ClaimTest {
                     .singleElement()
                     .asString()
                     .contains("transaction_timeout", "ALTER ROLE");
-            // A role lives no longer than the transaction that made it.
+            // The role is rolled back with this transaction.
             execute(connection, "CREATE ROLE " + stack.namespace() + "_worker");
             execute(connection, "GRANT USAGE ON SCHEMA tailrace TO " + stack.namespace() + "_worker");
             execute(connection, "ALTER TABLE tailrace.internal_command ENABLE ROW LEVEL SECURITY");
@@ -296,9 +296,9 @@ class ClaimTest {
         }
     }
 
-    /** It would say of a name that it is resumed, and wake nothing. */
+    /** Such a role could resume a name but not dispatch its paused rows. */
     @Test
-    void aRoleThatMayNotWakeWhatANameHeldIsToldSo(Stack stack) throws Exception {
+    void reportsMissingPrivilegeToResumePausedRows(Stack stack) throws Exception {
         String role = stack.namespace() + "_sleeper";
         try (Connection connection = ClaimDatabase.open(stack)) {
             DeliveryTable deliveries = new DeliveryTable("billing", TableNames.DEFAULT, LIMIT);
@@ -320,7 +320,7 @@ class ClaimTest {
     }
 
     @Test
-    void aClaimThatIsLostIsNotReleased(Stack stack) throws Exception {
+    void releasingSavepointFailsForLostClaim(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack)) {
             assertThat(claim(connection, id, null, 1, 0)).isEqualTo(Verdict.RUN);

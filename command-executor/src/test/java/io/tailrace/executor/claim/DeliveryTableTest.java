@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the inbox says to a claim, state by state, between two sessions; a consumer's own database has no more than this. */
+/** Tests claiming and stamping events in the inbox table, mostly on a database that has only the inbox schema. */
 @RealParts
 class DeliveryTableTest {
 
@@ -37,7 +37,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void oneTransactionAtATimeOnAKeyAndOnAnEventThatHasNoRow(Stack stack) throws Exception {
+    void claimLocksKeyAndEventEvenWithoutInboxRow(Stack stack) throws Exception {
         UUID first = UUID.randomUUID();
         UUID second = UUID.randomUUID();
         UUID unkeyed = UUID.randomUUID();
@@ -47,7 +47,7 @@ class DeliveryTableTest {
             assertThat(claim(one, first, "k", 1, 0)).isEqualTo(Verdict.RUN);
             assertThat(claim(two, second, "k", 2, 0)).isEqualTo(Verdict.BUSY);
             two.rollback();
-            assertThat(claim(two, first, null, 1, 0)).as("by its id").isEqualTo(Verdict.BUSY);
+            assertThat(claim(two, first, null, 1, 0)).as("locked by event id").isEqualTo(Verdict.BUSY);
             two.rollback();
             assertThat(other.claim(two, request(first, "k", 1, 0, false)).verdict())
                     .as("another subscription")
@@ -58,7 +58,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void whatIsDoneIsSettledAndWhatIsAbandonedLeavesNothing(Stack stack) throws Exception {
+    void completionCountsOnlyOnceCommitted(Stack stack) throws Exception {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 1, 0, false));
@@ -80,7 +80,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void aFailureThatIsTakenBackLeavesTheTurnAndStandsIfThatDoesNotCommit(Stack stack) throws Exception {
+    void refundNeedsMatchingStampAndIsUndoneByRollback(Stack stack) throws Exception {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 1, 0, false));
@@ -101,13 +101,15 @@ class DeliveryTableTest {
             assertThat(again.theRow().progress().error()).isNull();
             assertThat(table.complete(connection, again)).isTrue();
             connection.rollback();
-            assertThat(claim(connection, id, "k", 1, 0)).as("it stands").isEqualTo(Verdict.REPEAT);
+            assertThat(claim(connection, id, "k", 1, 0))
+                    .as("the failure remains after the rollback")
+                    .isEqualTo(Verdict.REPEAT);
             connection.rollback();
         }
     }
 
     @Test
-    void theInboxOfAnApplicationAndTheClaimOfAWorkerExcludeEachOther(Stack stack) throws Exception {
+    void inboxOnceAndWorkerClaimExcludeEachOther(Stack stack) throws Exception {
         UUID id = UUID.randomUUID();
         var inbox = TailraceClient.builder().build().inbox();
         try (Connection worker = ClaimDatabase.open(stack);
@@ -128,14 +130,14 @@ class DeliveryTableTest {
             assertThat(claim(worker, other, null, 2, 0)).isEqualTo(Verdict.SETTLED);
             worker.rollback();
 
-            // A handler that uses the inbox for the very event that it was called for is still done once.
+            // A handler may call Inbox.once for the event that it is handling.
             UUID own = UUID.randomUUID();
             Claim mine = table.claim(worker, request(own, null, 3, 0, false));
             assertThat(inbox.once(worker, "billing", own, () -> {})).isEqualTo(InboxOutcome.RAN);
             assertThat(table.complete(worker, mine)).isTrue();
             worker.commit();
 
-            // So it is at the second attempt, when the event has a row.
+            // That also works on a retry, when the event already has a row.
             UUID retried = UUID.randomUUID();
             table.waiting(
                     worker,
@@ -156,7 +158,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void fenceAndGuardDecideInThisOrder(Stack stack) throws Exception {
+    void claimChecksRevisionAndKeyOrder(Stack stack) throws Exception {
         UUID head = UUID.randomUUID();
         UUID next = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
@@ -174,14 +176,16 @@ class DeliveryTableTest {
             connection.rollback();
             assertThat(claim(connection, next, "k", 4, 0)).isEqualTo(Verdict.RUN);
             connection.rollback();
-            assertThat(claim(connection, head, "k", 5, 0)).as("an older turn").isEqualTo(Verdict.REPEAT);
+            assertThat(claim(connection, head, "k", 5, 0))
+                    .as("an older revision")
+                    .isEqualTo(Verdict.REPEAT);
             assertThat(claim(connection, head, "k", 5, 1)).isEqualTo(Verdict.EARLY);
             connection.rollback();
         }
     }
 
     @Test
-    void behindStampsThoseWithoutARowAndThoseThatWaitAtTheirTurn(Stack stack) throws Exception {
+    void stampsNewAndWaitingEventsAsBlocked(Stack stack) throws Exception {
         UUID fresh = UUID.randomUUID();
         UUID waits = UUID.randomUUID();
         UUID done = UUID.randomUUID();
@@ -208,9 +212,9 @@ class DeliveryTableTest {
         }
     }
 
-    /** Its row knows less than its record after a failover, and its key is another one when two events have one id. */
+    /** The row's revision is lower after a failover. Its key differs if two events share an id. */
     @Test
-    void whatTheClaimFindsBehindIsStampedBehind(Stack stack) throws Exception {
+    void stampsBlockedEventDespiteLowerRevisionOrDifferentKey(Stack stack) throws Exception {
         UUID head = UUID.randomUUID();
         UUID next = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
@@ -229,7 +233,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void aDeadOneGoesOnOnlyForAReplayThatCarriesItsTurn(Stack stack) throws Exception {
+    void deadEventRunsOnlyForReplayAtItsRevision(Stack stack) throws Exception {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claimed = table.claim(connection, request(id, "k", 5, 0, false));
@@ -240,22 +244,24 @@ class DeliveryTableTest {
             table.announced(connection, List.of(id), List.of(dead.turn()));
             connection.commit();
             assertThat(claim(connection, id, "k", 5, 0))
-                    .as("known to be dead by all")
+                    .as("the dead letter is already published")
                     .isEqualTo(Verdict.SETTLED);
             assertThat(claim(connection, id, "k", 5, dead.turn())).isEqualTo(Verdict.DEAD);
             assertThat(table.claim(connection, request(id, "k", 5, dead.turn() - 1, true))
                             .verdict())
-                    .as("of an older letter")
+                    .as("replay of an older dead letter")
                     .isNotEqualTo(Verdict.RUN);
             connection.rollback();
 
             Claim replay = table.claim(connection, request(id, "k", 5, dead.turn(), true));
             assertThat(replay.verdict()).isEqualTo(Verdict.RUN);
-            assertThat(replay.theRow().progress().attempts()).as("a new budget").isZero();
+            assertThat(replay.theRow().progress().attempts())
+                    .as("attempts are reset")
+                    .isZero();
             assertThat(replay.theRow().progress().error()).isEqualTo("E: x");
             connection.rollback();
             assertThat(claim(connection, id, "k", 5, dead.turn()))
-                    .as("nothing happened")
+                    .as("the replay was rolled back")
                     .isEqualTo(Verdict.DEAD);
             connection.rollback();
             Claim again = table.claim(connection, request(id, "k", 5, dead.turn(), true));
@@ -271,9 +277,9 @@ class DeliveryTableTest {
         }
     }
 
-    /** Of a finite instant, since the inbox reckons with it: an early look at the row, and a repetition of its answer. */
+    /** The retry time is finite because the inbox computes the remaining wait from it. */
     @Test
-    void whatIsHeldUsesNothingAndWaitsWithoutAnEnd(Stack stack) throws Exception {
+    void pausedEventWaitsIndefinitelyWithoutUsingAttempt(Stack stack) throws Exception {
         ClaimDatabase.migrate(stack, Scope.ALL);
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
@@ -295,7 +301,7 @@ class DeliveryTableTest {
     }
 
     @Test
-    void aDatabaseThatCannotBeWorkedOnIsNamedWithItsFix(Stack stack) throws Exception {
+    void reportsUnmetDatabaseRequirementsWithFix(Stack stack) throws Exception {
         DeliveryTable elsewhere = new DeliveryTable("billing", new TableNames("elsewhere", "o", "c"), LIMIT);
         try (Connection connection = ClaimDatabase.open(stack)) {
             assertThat(table.problems(connection))

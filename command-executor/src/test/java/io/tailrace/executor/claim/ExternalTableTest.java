@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a row says that an external handler has. */
+/** Tests acquiring, renewing and losing the lease on a command that an external handler runs. */
 @RealParts
 class ExternalTableTest {
 
@@ -35,19 +35,19 @@ class ExternalTableTest {
     }
 
     @Test
-    void whileTheLeaseLastsRowAndKeyAreTaken(Stack stack) throws Exception {
+    void activeLeaseReservesRowAndKey(Stack stack) throws Exception {
         UUID smaller = insert(stack, "k");
         UUID out = insert(stack, "k");
         UUID greater = insert(stack, "k");
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             Claim claimed = handOut(connection, out, 5);
-            // Whatever turn the record speaks of, and also if the router gives the row up.
+            // The row is busy regardless of the record's revision.
             assertThat(claim(connection, out, 5, 0)).isEqualTo(Verdict.BUSY);
             assertThat(claim(connection, out, 5, 1)).isEqualTo(Verdict.BUSY);
             assertThat(claim(connection, smaller, 4, 0)).isEqualTo(Verdict.BUSY);
             assertThat(claim(connection, greater, 6, 0)).isEqualTo(Verdict.BEHIND);
-            // One that waits with a smaller place does not take it with itself.
+            // A waiting row with a lower place cannot stamp the leased row as blocked.
             assertThat(table.behind(connection, "k", new Place(1, 4).packed(), List.of(claimed.request())))
                     .isEmpty();
             connection.rollback();
@@ -63,20 +63,20 @@ class ExternalTableTest {
     }
 
     @Test
-    void afterTheLeaseWhoeverComesFirstHasIt(Stack stack) throws Exception {
+    void expiredLeaseGoesToFirstTaker(Stack stack) throws Exception {
         UUID id = insert(stack, "k");
         UUID other = insert(stack, null);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             Claim claimed = handOut(connection, id, 5);
             expire(stack, id);
-            // The worker itself, that only stood still.
+            // The original worker can still renew after a stall.
             assertThat(table.external().renew(connection, claimed.request(), token, LEASE))
                     .isTrue();
             connection.commit();
             assertThat(claim(connection, id, 5, 0)).isEqualTo(Verdict.BUSY);
             expire(stack, id);
-            // Another one: what is not committed is as if it had not been.
+            // Another worker takes over, but only once it commits.
             assertThat(claim(connection, id, 5, 0)).isEqualTo(Verdict.EXPIRED);
             Claim expired = table.claim(connection, request(id, "k", 5, 0));
             assertThat(expired.verdict()).isEqualTo(Verdict.EXPIRED);
@@ -91,7 +91,7 @@ class ExternalTableTest {
             connection.rollback();
             assertThat(claim(connection, id, 5, 1)).isEqualTo(Verdict.RUN);
 
-            // An operator may end it as well.
+            // An operator can cancel the command.
             Claim cancelled = handOut(connection, other, 6);
             expire(stack, other);
             stack.execute("SELECT tailrace.cancel_command('" + other + "')");
@@ -100,7 +100,8 @@ class ExternalTableTest {
             assertThat(table.external().end(connection, cancelled, token)).isEmpty();
             connection.rollback();
 
-            // Or have it run elsewhere: a lease would keep the row from that, and its end could not be written.
+            // An operator can also run it now. A renewal would block that run, although its own result could not be
+            // stored.
             UUID hurried = insert(stack, "h");
             Claim overtaken = handOut(connection, hurried, 7);
             expire(stack, hurried);
@@ -108,7 +109,7 @@ class ExternalTableTest {
             assertThat(table.external().renew(connection, overtaken.request(), token, LEASE))
                     .isFalse();
             connection.rollback();
-            // It runs at that time, and the attempt of the lost worker is counted.
+            // The row runs, and the lost run counts as an attempt.
             Claim again = table.claim(connection, request(hurried, "h", 7, 1));
             assertThat(again.verdict()).isEqualTo(Verdict.RUN);
             assertThat(again.theRow().progress().attempts()).isEqualTo(1);
@@ -117,7 +118,7 @@ class ExternalTableTest {
     }
 
     @Test
-    void nothingIsHandedOutByWhoHasLostTheClaim(Stack stack) throws Exception {
+    void lostClaimCannotAcquireLease(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -128,7 +129,7 @@ class ExternalTableTest {
                     .isInstanceOf(SQLException.class);
             connection.rollback();
             Claim claimed = handOut(connection, id, 1);
-            // Its transaction has ended, and only the way back opens another one for stamps.
+            // The claim's transaction has ended. Stamping requires converting the lease back to a claim.
             assertThat(table.dead(connection, claimed, 1, Reason.REJECTED, null, false))
                     .isEmpty();
         }

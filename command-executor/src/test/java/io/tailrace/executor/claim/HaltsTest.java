@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a row that waits or is dead says to the claims of its key, and until when. */
+/** Tests when a waiting or dead row blocks claims of later rows of its key. */
 @RealParts
 class HaltsTest {
 
@@ -39,12 +39,12 @@ class HaltsTest {
     }
 
     @Test
-    void aKeyStopsAtADeadCommandThatSaysSo(Stack stack) throws Exception {
+    void deadCommandStopsKeyOnlyIfFlagged(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             UUID goesOn = dead(connection, KEY, 3, false);
             UUID next = insert(connection, KEY);
             assertThat(claim(connection, next, KEY, 6).verdict())
-                    .as("a dead row as such is in nobody's way")
+                    .as("an unflagged dead row does not block its key")
                     .isEqualTo(Verdict.RUN);
             connection.rollback();
 
@@ -54,7 +54,7 @@ class HaltsTest {
             assertThat(behind.met()).isEqualTo(halts);
             connection.rollback();
             assertThat(claim(connection, next, KEY, 4).verdict())
-                    .as("before it, as a replay of what died earlier")
+                    .as("a lower place, such as an earlier row's replay, is not blocked")
                     .isEqualTo(Verdict.RUN);
             connection.rollback();
             UUID other = insert(connection, "other");
@@ -65,13 +65,13 @@ class HaltsTest {
 
             UUID unkeyed = dead(connection, null, 8, true);
             assertThat(commands.halts(connection, request(unkeyed, null, 8, 1)))
-                    .as("a row without a key stops nobody")
+                    .as("an unkeyed row stops no key")
                     .isFalse();
         }
     }
 
     @Test
-    void aRequeueLetsTheRowRunBeforeThoseBehindIt(Stack stack) throws Exception {
+    void requeuedRowRunsBeforeBlockedRows(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             UUID dead = dead(connection, KEY, 5, true);
             UUID next = insert(connection, KEY);
@@ -81,7 +81,7 @@ class HaltsTest {
             assertThat(text(connection, "SELECT halts FROM tailrace.internal_command WHERE id = '" + dead + "'"))
                     .isEqualTo("f");
             assertThat(claim(connection, next, KEY, 6).met())
-                    .as("it waits, as any other")
+                    .as("the requeued row blocks like any waiting row")
                     .isEqualTo(dead);
             connection.rollback();
             Claim again = commands.claim(connection, request(dead, KEY, 5, 2));
@@ -92,7 +92,7 @@ class HaltsTest {
     }
 
     @Test
-    void aSkipLetsTheKeyGoOnAndTheRowStaysDeadAndCanBeRequeued(Stack stack) throws Exception {
+    void skipUnblocksKeyAndLeavesRowDeadAndRequeueable(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             UUID first = dead(connection, KEY, 5, true);
             UUID second = dead(connection, KEY, 6, true);
@@ -100,7 +100,7 @@ class HaltsTest {
             assertThat(skip(connection, second)).isEqualTo("NOT_HEAD");
             assertThat(skip(connection, first)).isEqualTo("OK");
             assertThat(claim(connection, next, KEY, 7).met())
-                    .as("the key stops at the next one")
+                    .as("the key stops at the next dead row")
                     .isEqualTo(second);
             connection.rollback();
             assertThat(skip(connection, second)).isEqualTo("OK");
@@ -109,7 +109,7 @@ class HaltsTest {
             assertThat(text(
                             connection,
                             "SELECT status, turn, halts FROM tailrace.internal_command WHERE id = '" + first + "'"))
-                    .as("what was said of turn 1 is over")
+                    .as("the skip raises the revision")
                     .isEqualTo("DEAD 2 f");
             assertThat(text(connection, "SELECT tailrace.requeue_command('" + first + "')"))
                     .isEqualTo("OK");
@@ -121,7 +121,7 @@ class HaltsTest {
     }
 
     @Test
-    void aKeyOfASubscriptionStopsAtADeadEventUntilItsReplayIsClaimed(Stack stack) throws Exception {
+    void deadEventStopsSubscriptionKeyUntilReplayed(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             UUID dead = UUID.randomUUID();
             UUID next = UUID.randomUUID();
@@ -144,7 +144,7 @@ class HaltsTest {
             assertThat(replay.verdict()).isEqualTo(Verdict.RUN);
             connection.rollback();
             assertThat(deliveries.halts(connection, event(dead, KEY, 5, 1, false)))
-                    .as("nothing has happened")
+                    .as("the replay was rolled back")
                     .isTrue();
             Claim again = deliveries.claim(connection, event(dead, KEY, 5, 1, true));
             assertThat(deliveries.completeAndCommit(connection, again, false)).isTrue();
@@ -172,9 +172,9 @@ class HaltsTest {
         return id;
     }
 
-    /** After a failover that lost the last commits the row has a lower turn than its record. What the claim finds behind, the stamp takes. */
+    /** This happens after a failover that lost the latest commits. */
     @Test
-    void aRowThatKnowsLessThanItsRecordIsStampedBehindAsWell(Stack stack) throws Exception {
+    void stampsBlockedRowWhoseRevisionIsLowerThanItsRecord(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             waiting(connection, 5);
             UUID next = insert(connection, KEY);
@@ -187,7 +187,7 @@ class HaltsTest {
     }
 
     @Test
-    void aCommandThatIsPutOffLetsItsKeyGoOn(Stack stack) throws Exception {
+    void rescheduledCommandUnblocksKey(Stack stack) throws Exception {
         try (Connection connection = ClaimDatabase.open(stack)) {
             UUID postponed = waiting(connection, 5);
             UUID next = insert(connection, KEY);
@@ -199,7 +199,7 @@ class HaltsTest {
             assertThat(claim(connection, next, KEY, 6).verdict()).isEqualTo(Verdict.RUN);
             connection.rollback();
 
-            // Brought forward again, it is one like any other: its place is that of the record which brings it.
+            // When it becomes due again, it takes the place of its new record.
             text(connection, "SELECT tailrace.run_command_now('" + postponed + "')");
             Claim again = commands.claim(connection, request(postponed, KEY, 7, 3));
             assertThat(again.verdict()).isEqualTo(Verdict.RUN);
@@ -207,7 +207,7 @@ class HaltsTest {
         }
     }
 
-    /** One that failed, and is due again. */
+    /** Inserts a command that has failed once and is due for retry. */
     private UUID waiting(Connection connection, long offset) throws SQLException {
         UUID id = insert(connection, KEY);
         Claim failed = claim(connection, id, KEY, offset);
@@ -253,7 +253,7 @@ class HaltsTest {
         return UUID.fromString(id);
     }
 
-    /** All columns of one row. */
+    /** Returns the columns of the first row, separated by spaces. */
     private static String text(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(sql)) {

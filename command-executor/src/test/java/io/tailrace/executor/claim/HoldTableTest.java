@@ -16,20 +16,20 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which held row is the probe of a broken name. */
+/** Tests which paused row an open circuit breaker chooses as its probe. */
 @RealParts
 class HoldTableTest {
 
     private static final Duration LEASE = Duration.ofMinutes(1);
 
-    /** Two of them have the same place, as rows of two partitions may. */
+    /** Two rows share a place, as rows from different partitions can. */
     @ParameterizedTest
     @CsvSource({
         Topics.COMMANDS + ", internal_command, 'id, command_name, ordering_key', infinity",
         "billing, delivery, 'event_id, event_name, ordering_key, source, subscription', 2100-01-01"
     })
-    void eachHeldRowIsTheProbeInItsTurn(
-            String subscription, String table, String columns, String notBefore, Stack stack) throws Exception {
+    void probesRotateThroughPausedRows(String subscription, String table, String columns, String notBefore, Stack stack)
+            throws Exception {
         ClaimDatabase.migrate(stack, Scope.ALL);
         HoldTable holds = new HoldTable(TableNames.DEFAULT, subscription);
         boolean isCommand = subscription.equals(Topics.COMMANDS);
@@ -54,7 +54,7 @@ class HoldTableTest {
                 assertThat(holds.probe(connection, "ship", LEASE))
                         .as("one at a time")
                         .isEmpty();
-                // It finds the carrier away, and is held again at its old place.
+                // Simulate a failed probe, which is paused again at its old place.
                 connection
                         .createStatement()
                         .execute("UPDATE tailrace.%s SET hold = 'ship', not_before = '%s'".formatted(table, notBefore));

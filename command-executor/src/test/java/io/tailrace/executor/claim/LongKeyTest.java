@@ -20,7 +20,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What must not become dearer with each row that stands behind a head, or that was done before. */
+/** Tests that the cost of a claim does not grow with the number of blocked or finished rows of its key. */
 @RealParts
 class LongKeyTest {
 
@@ -31,9 +31,9 @@ class LongKeyTest {
         ClaimDatabase.migrate(stack, Scope.ALL);
     }
 
-    /** As a table is after a restore and before its first ANALYZE: what the planner does not know costs a long key its pace. */
+    /** The table has no statistics, as after a restore and before the first ANALYZE. */
     @Test
-    void aLongKeyIsNotReadFromEndToEnd(Stack stack) throws Exception {
+    void avoidsSequentialScanForKeyWithLargeBacklog(Stack stack) throws Exception {
         stack.execute("""
                 INSERT INTO tailrace.internal_command (command_name, ordering_key, place)
                     SELECT 'ship', 'k', n FROM generate_series(1, 20000) n""");
@@ -53,11 +53,11 @@ class LongKeyTest {
     }
 
     /**
-     * A row that is locked by a transaction and stamped by a subtransaction of it gets a MultiXact, and what that has put an end to is never
-     * marked dead in an index: each guard of a key would visit all that was done before.
+     * Locking in a transaction and updating in its subtransaction creates a MultiXact. The old index entries are then
+     * never marked dead, so each claim would visit all finished rows of the key.
      */
     @Test
-    void aRowIsLockedAndStampedByOneTransaction(Stack stack) throws Exception {
+    void stampCreatesNoMultiXact(Stack stack) throws Exception {
         stack.execute(
                 "INSERT INTO tailrace.internal_command (command_name, ordering_key) VALUES ('ship', 'k'), ('ship', 'k')");
         try (Connection connection = ClaimDatabase.open(stack)) {
@@ -74,9 +74,9 @@ class LongKeyTest {
         }
     }
 
-    /** Where keys go on at their dead letters, one may have thousands of them for as long as they are kept. */
+    /** A key that continues past dead letters may accumulate thousands of them. */
     @Test
-    void theDeadOfAKeyAreNotVisited(Stack stack) throws Exception {
+    void claimDoesNotScanDeadRowsOfKey(Stack stack) throws Exception {
         stack.execute(
                 "INSERT INTO tailrace.internal_command (command_name, ordering_key, place, status)"
                         + " SELECT 'ship', 'k', n, 'DEAD' FROM generate_series(1, 2000) n",

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a row whose secrets were taken out, column by column. */
+/** Tests the SQL that erases secrets from the payload and header columns of a row. */
 @RealParts
 class ScrubTableTest {
 
@@ -57,7 +57,7 @@ class ScrubTableTest {
     }
 
     @Test
-    void onlyTheNamedValuesGoAndDoingItAgainWritesNothing() throws SQLException {
+    void erasesOnlyConfiguredPathsAndIsIdempotent() throws SQLException {
         UUID id = event(
                 "{ \"customer\":{\"card\":{\"no\":\"4711\"},\"name\":\"\\u00e9\"}, \"lines\":[{\"pin\":1},{\"pin\":[2]},3], \"total\":1e2 }",
                 null,
@@ -66,7 +66,7 @@ class ScrubTableTest {
 
         assertThat(events.scrub(connection, id, PATHS)).isTrue();
         assertThat(column(id, "payload::text"))
-                .as("fields, elements, another shape than the path wants; spaces and escapes stay")
+                .as("fields, elements and values of unexpected shape are erased; whitespace and escapes are kept")
                 .isEqualTo(
                         "{ \"customer\":{\"card\":null,\"name\":\"\\u00e9\"}, \"lines\":[{\"pin\":null},{\"pin\":null},null], \"total\":null }");
         assertThat(column(id, "headers::text")).isEqualTo("{\"API-Key\":\"\",\"region\":\"eu\"}");
@@ -79,7 +79,7 @@ class ScrubTableTest {
     }
 
     @Test
-    void bytesAreCutIfTheyAreJsonAndElseGoWhole() throws SQLException {
+    void erasesWholeBinaryPayloadUnlessItIsJson() throws SQLException {
         UUID json = event(null, "{\"customer\":{\"card\":1}}", "application/json", null);
         UUID other = event(null, "card=4711", "text/plain", "{\"region\":\"eu\"}");
         UUID untyped = event(null, "{\"customer\":{\"card\":1}}", null, null);
@@ -93,30 +93,30 @@ class ScrubTableTest {
     }
 
     @Test
-    void twoEventsOfOneIdAreLeftAlone() throws SQLException {
+    void skipsEventsWithDuplicateId() throws SQLException {
         UUID id = event("{\"customer\":{\"card\":1}}", null, null, null);
         stack.execute("INSERT INTO tailrace.outbox (id, event_name) VALUES ('" + id + "', 'sales.other')");
         assertThat(events.scrub(connection, id, PATHS)).isFalse();
     }
 
-    /** A message may come with any id, also that of a row whose event is still on its way. */
+    /** A WAL message may reuse the id of a row that is not yet delivered. */
     @Test
-    void anEventThatHasBorrowedItsIdScrubsNobodyElsesRow() throws SQLException {
+    void skipsRowWithSameIdButDifferentNameOrKey() throws SQLException {
         UUID id = event("{\"customer\":{\"card\":1}}", null, null, null);
         assertThat(events.scrub(connection, new Mentioned(id, "sales.other", "k"), PATHS))
                 .isFalse();
         assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", "k-2"), PATHS))
                 .isFalse();
         assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", id.toString()), PATHS))
-                .as("one without a key has its id for one")
+                .as("an unkeyed event uses its id as record key")
                 .isFalse();
         assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", "k"), PATHS))
                 .isTrue();
     }
 
-    /** A trigger may put all of a row into its message. */
+    /** A trigger's error message may contain the whole row. */
     @Test
-    void whyARowCannotBeChangedIsSaidWithoutTheWordsOfTheDatabase() throws SQLException {
+    void describesRejectedUpdateWithoutServerMessage() throws SQLException {
         UUID id = event("{\"customer\":{\"card\":4711}}", null, null, null);
         stack.execute(
                 "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'no: %', OLD; END $$",
@@ -151,7 +151,7 @@ class ScrubTableTest {
     }
 
     @Test
-    void aCommandKeepsItsSecretsUntilItIsDone() throws SQLException {
+    void scrubsOnlyCompletedOrCancelledCommands() throws SQLException {
         for (String status : List.of("PENDING", "DEAD", "COMPLETED", "CANCELLED")) {
             UUID id = UUID.randomUUID();
             stack.execute("INSERT INTO tailrace.internal_command (id, command_name, status, payload) VALUES ('" + id
@@ -162,7 +162,7 @@ class ScrubTableTest {
     }
 
     @Test
-    void aRowThatIsNotVisibleYetIsToldFromOneThatIsGone() throws SQLException {
+    void distinguishesUncommittedRowFromMissingRow() throws SQLException {
         try (Connection writer = stack.connect()) {
             writer.setAutoCommit(false);
             UUID id = UUID.randomUUID();
@@ -181,7 +181,7 @@ class ScrubTableTest {
     }
 
     @Test
-    void aCommandWhoseCancelIsNotVisibleYetIsToldFromOneThatIsNotDone() throws SQLException {
+    void distinguishesUncommittedCancelFromPendingCommand() throws SQLException {
         UUID id = UUID.randomUUID();
         stack.execute("INSERT INTO tailrace.internal_command (id, command_name) VALUES ('" + id + "', 'charge')");
         try (Connection writer = stack.connect()) {

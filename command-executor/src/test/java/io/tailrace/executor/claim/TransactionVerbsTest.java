@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class TransactionVerbsTest {
 
-    /** Text and verb, with a bar between. */
+    /** Each entry is {@code sql|expected keyword}. */
     private static final List<String> FOUND = List.of(
             "commit|COMMIT",
             "END|END",
@@ -92,7 +92,7 @@ class TransactionVerbsTest {
             "/* open ; commit");
 
     @Test
-    void isFoundWhereverAStatementBegins() {
+    void findsForbiddenStatementsAndCalls() {
         for (String each : FOUND) {
             int bar = each.indexOf('|');
             assertThat(TransactionVerbs.firstIn(each.substring(0, bar)))
@@ -102,7 +102,7 @@ class TransactionVerbsTest {
     }
 
     @Test
-    void isNotFoundWithinQuotesAndComments() {
+    void ignoresQuotesCommentsAndAllowedStatements() {
         for (String sql : NOT_FOUND) {
             assertThat(TransactionVerbs.firstIn(sql)).as(sql).isEmpty();
         }
@@ -116,7 +116,7 @@ class TransactionVerbsTest {
     }
 
     @Test
-    void aLongTextIsReadOnce() {
+    void scansLongSql() {
         String row = "INSERT INTO t VALUES ('a;b', $$c;d$$, \"e\"); ";
         assertThat(TransactionVerbs.firstIn(row.repeat(20_000) + "commit")).isEqualTo("COMMIT");
     }

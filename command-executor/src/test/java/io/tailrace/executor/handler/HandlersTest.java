@@ -36,7 +36,7 @@ class HandlersTest {
     }
 
     @Test
-    void aHandlerAnswersToItsNamesAndToNoOther() {
+    void findsHandlerOnlyByItsNames() {
         Named one = new Named(Set.of("ship", "ship.v2"));
         Handlers handlers = Handlers.of(one, new Named(Set.of("bill")));
         assertThat(handlers.find("ship.v2")).containsSame(one);
@@ -45,7 +45,7 @@ class HandlersTest {
     }
 
     @Test
-    void aHandlerWithVersionsAnswersToThemUnderEachOfItsNames() {
+    void findsVersionedHandlerUnderEachName() {
         Ranged old = new Ranged(Set.of("ship", "send.out"), Optional.of(Versions.upTo(2)));
         Ranged young = Ranged.of("ship", Versions.between(3, 4));
         Named other = new Named(Set.of("ship.v9"));
@@ -62,7 +62,7 @@ class HandlersTest {
     }
 
     @Test
-    void whatCannotWorkIsRefusedWithItsCulprit() {
+    void rejectsInvalidRegistrationAndNamesCause() {
         assertThatThrownBy(() -> Handlers.of(new Named(Set.of("ship")), new Named(Set.of("bill", "ship"))))
                 .hasMessageContaining("'ship'")
                 .hasMessageContaining(Named.class.getName());
@@ -100,7 +100,7 @@ class HandlersTest {
     }
 
     @Test
-    void aHandlerOfEventsWithVersionsLeavesTheOthersToTheNextPattern() {
+    void unmatchedEventVersionFallsBackToNextPattern() {
         OfEvents old = new OfEvents("sales.order", Optional.of(Versions.upTo(2)));
         OfEvents young = new OfEvents("sales.order", Optional.of(Versions.between(3, 4)));
         OfEvents second = new OfEvents("stock.moved.v2", Optional.empty());
@@ -128,7 +128,7 @@ class HandlersTest {
     }
 
     @Test
-    void interceptorsStandByTheirOrderAndThenAsTheyWereAdded() {
+    void sortsInterceptorsByOrderThenRegistration() {
         Around first = new Around(0, "first");
         Around second = new Around(0, "second");
         Around outer = new Around(-1, "outer");

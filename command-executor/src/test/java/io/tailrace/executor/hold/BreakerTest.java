@@ -9,16 +9,18 @@ class BreakerTest {
     private final Breaker breaker = new Breaker();
 
     @Test
-    void tenInARowOverThreeKeysOpenIt() {
+    void opensAfterTenConsecutiveFailuresOnThreeKeys() {
         for (int n = 1; n < 10; n++) {
             assertThat(breaker.unavailable("key-" + n % 3)).as("after " + n).isFalse();
         }
         assertThat(breaker.unavailable("key-0")).isTrue();
-        assertThat(breaker.unavailable("key-1")).as("counted anew").isFalse();
+        assertThat(breaker.unavailable("key-1"))
+                .as("the count restarts after opening")
+                .isFalse();
     }
 
     @Test
-    void twoKeysAreNotEnough() {
+    void staysClosedWithOnlyTwoKeys() {
         for (int n = 1; n <= 50; n++) {
             assertThat(breaker.unavailable("key-" + n % 2)).isFalse();
         }
@@ -26,7 +28,7 @@ class BreakerTest {
     }
 
     @Test
-    void aSuccessBeginsTheCountAnew() {
+    void successResetsCount() {
         for (int n = 1; n < 10; n++) {
             breaker.unavailable("key-" + n);
         }

@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How often a name is let go that others hold again. */
+/** Tests the backoff for resuming a name that other executors keep pausing. */
 class LetGoTest {
 
     @Test
-    void itIsLeftAloneTwiceAsLongEachTimeUpToTenMinutes() {
+    void delayDoublesUpToTenMinutes() {
         List<Long> seconds = new ArrayList<>();
         long now = 0;
         LetGo name = LetGo.first(now);
@@ -19,7 +19,7 @@ class LetGoTest {
             seconds.add(name.pause().toSeconds());
             now += name.pause().toNanos() - 1;
             assertThat(name.isOver(now)).isFalse();
-            // Held again, and looked at a second later.
+            // The name is paused again and checked a second later.
             now += Duration.ofSeconds(1).toNanos();
             assertThat(name.isOver(now)).isTrue();
             name = name.again(now);
@@ -28,7 +28,7 @@ class LetGoTest {
     }
 
     @Test
-    void oneThatStayedFreeBeginsAnew() {
+    void delayResetsAfterNameStaysResumed() {
         LetGo name = LetGo.first(0).again(Duration.ofSeconds(1).toNanos());
         assertThat(name.pause()).isEqualTo(Duration.ofSeconds(2));
         assertThat(name.again(Duration.ofSeconds(64).toNanos()).pause()).isEqualTo(Duration.ofSeconds(1));

@@ -24,7 +24,7 @@ class DueDecoderTest {
     private final DueDecoder decoder = new DueDecoder(TOPICS, "shop/db", 0);
 
     @Test
-    void theOffsetOfADirectRecordIsItsPlaceAndAReleasedOneBringsIt() {
+    void placeComesFromOffsetOrFromRedeliveryHeader() {
         UUID id = UUID.randomUUID();
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_ID, id.toString())
@@ -54,7 +54,7 @@ class DueDecoderTest {
     }
 
     @Test
-    void aKeyWithANulIsNoRowsKey() {
+    void rejectsKeyWithNulCharacter() {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_ID, UUID.randomUUID().toString())
                 .put(HeaderName.CE_SOURCE, "shop/db")

@@ -36,7 +36,7 @@ class EventDecoderTest {
             new SubscriptionConfig("billing", List.of("sales.order.*", "sales.refund.v2")), TOPICS, "shop/db", 12);
 
     @Test
-    void theSeqOfAnEventIsItsPlaceAndItsHeadersAreItsRow() {
+    void decodesPlaceAndContentFromHeaders() {
         UUID id = UUID.randomUUID();
         DueRecord direct =
                 decode(ROUTED, headers(id, "sales.order.placed").build(), "{}").orElseThrow();
@@ -67,12 +67,12 @@ class EventDecoderTest {
         assertThat(decode(REDELIVERY, released.without(HeaderName.TURN), null)).isEmpty();
         assertThat(decode(ROUTED, released.without(HeaderName.SEQ), null)).isEmpty();
         assertThat(decode(ROUTED, released.with(HeaderName.CE_PARTITIONKEY, "k\0"), null))
-                .as("no row has such a key")
+                .as("key with a NUL character")
                 .isEmpty();
     }
 
     @Test
-    void itWantsItsOwnEventsAndAllThatIsDueAgain() {
+    void acceptsSubscribedEventsAndRedeliveriesOfOwnSource() {
         UUID id = UUID.randomUUID();
         assertThat(wants(ROUTED, headers(id, "sales.order.placed").build())).isTrue();
         assertThat(wants(ROUTED, headers(id, "sales.orders").build())).isFalse();

@@ -20,9 +20,8 @@ import org.junit.jupiter.api.Test;
 
 class KeyQueuesTest {
 
-    /** One suspect runs at a time, but a slow one holds up the others, of whatever partition, for no longer than the suspicion lasts. */
     @Test
-    void aSlowSuspectHoldsUpNoOtherPartitionForLong() throws Exception {
+    void slowSuspectDelaysOthersOnlyUntilIsolationTimeout() throws Exception {
         CountDownLatch others = new CountDownLatch(2);
         CountDownLatch go = new CountDownLatch(1);
         Map<Long, Boolean> suspects = new ConcurrentHashMap<>();
@@ -45,7 +44,7 @@ class KeyQueuesTest {
             });
             assertThat(others.await(20, TimeUnit.SECONDS)).as("%s", suspects).isTrue();
             assertThat(suspects)
-                    .as("its own partition has been trusted since, the other one has a time of its own")
+                    .as("each partition has its own isolation timeout")
                     .containsOnly(Map.entry(1L, true), Map.entry(2L, false), Map.entry(3L, true));
             go.countDown();
         }

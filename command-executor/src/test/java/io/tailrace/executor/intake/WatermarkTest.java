@@ -24,7 +24,7 @@ class WatermarkTest {
     private final Queue<Long> queued = new ArrayDeque<>();
 
     @Test
-    void theFirstThatIsNotSettledHolds() {
+    void commitsOffsetOfFirstUnsettledRecord() {
         Watermark watermark = from(3);
         assertThat(watermark.note()).isEqualTo(new CommitNote(true, 3, 3, List.of()));
         assertThat(watermark.offer(3, "a", 1)).isTrue();
@@ -38,7 +38,7 @@ class WatermarkTest {
     }
 
     @Test
-    void aSlowKeyIsLeftInTheTopicAndTheOthersGoOn() {
+    void defersSlowKeyWhileOtherKeysContinue() {
         Watermark watermark = from(0);
         for (int offset = 0; offset < 1000; offset++) {
             boolean slow = offset % 2 == 0;
@@ -50,7 +50,7 @@ class WatermarkTest {
             assertThat(watermark.turn()).isEmpty();
         }
         assertThat(watermark.open()).isEqualTo(Watermark.KEY_FULL);
-        // All of it is one entry for the next owner.
+        // The slow key needs only one entry in the offset metadata.
         assertThat(watermark.note()).isEqualTo(new CommitNote(true, 0, 1000, List.of(0L)));
         for (int offset = 0; offset < 2 * (Watermark.KEY_FULL - Watermark.KEY_ROOM); offset += 2) {
             assertThat(watermark.turn()).isEmpty();
@@ -62,12 +62,14 @@ class WatermarkTest {
         assertThat(watermark.offer(from + 1, from + 1, 1)).isFalse();
     }
 
-    /** Rows of a megabyte fill a heap long before a thousand of them are there. */
+    /** Large rows exhaust the heap long before the row limit is reached. */
     @Test
-    void aPartitionIsFullByItsBytesAndAKeyTakesOnlyAPartOfThem() {
+    void limitsBytesPerPartitionAndPerKey() {
         long most = 100;
         Watermark watermark = new Watermark(CommitNote.none(0), () -> most);
-        assertThat(watermark.offer(0, "large", 1_000)).as("one always").isTrue();
+        assertThat(watermark.offer(0, "large", 1_000))
+                .as("a key's first row is always accepted")
+                .isTrue();
         assertThat(watermark.isFull()).isTrue();
         assertThat(watermark.hasRoom()).isFalse();
         watermark.settled(0);
@@ -82,12 +84,11 @@ class WatermarkTest {
         watermark.settled(1);
         assertThat(watermark.turn()).isEmpty();
         watermark.settled(2);
-        assertThat(watermark.turn()).as("half of its part is free").hasValue(5);
+        assertThat(watermark.turn()).as("half of the key's budget is free").hasValue(5);
     }
 
-    /** Each partition has a share of its own, so that a full one stops no other. */
     @Test
-    void partitionsShareTheHeap() {
+    void dividesHeapBudgetEquallyAmongPartitions() {
         HeapShare share = new HeapShare(1200);
         assertThat(share.each()).isEqualTo(1200);
         share.add(12);
@@ -96,9 +97,9 @@ class WatermarkTest {
         assertThat(share.each()).isEqualTo(600);
     }
 
-    /** Of two keys with rows in the topic only the one that has room is read again, from where its own rows are. */
+    /** Both keys have deferred rows, but only the hot key has room. */
     @Test
-    void aHotKeyIsNotReadAgainFromWhereASlowOneStands() {
+    void rereadOfHotKeyDoesNotRewindToSlowKey() {
         int slow = 300;
         int others = 20_000;
         int hot = 2_000;
@@ -113,7 +114,7 @@ class WatermarkTest {
                     queued.add(next);
                 }
             }
-            // Half of what is queued, oldest first, is done before the next look.
+            // Settle the oldest queued rows before the next poll.
             for (int i = 0; i < 60 && !queued.isEmpty(); i++) {
                 watermark.settled(queued.remove());
             }
@@ -121,11 +122,11 @@ class WatermarkTest {
             next = turn.isPresent() ? turn.getAsLong() : next;
         }
         assertThat(queued).isEmpty();
-        assertThat(watermark.open()).as("of the slow one").isEqualTo(Watermark.KEY_FULL);
+        assertThat(watermark.open()).as("queued rows of the slow key").isEqualTo(Watermark.KEY_FULL);
         assertThat(reads).isLessThan(2L * (slow + others + hot));
     }
 
-    /** Whatever is read, settled, lost and read again: nothing is passed over, each key keeps its order, what is settled mostly stays so. */
+    /** Checks random sequences of reads, commits and owner changes. */
     @Property(tries = 60)
     void nothingIsPassedOverAndKeysKeepTheirOrder(@ForAll long seed) {
         new Trial(new Random(seed)).run();
@@ -135,7 +136,7 @@ class WatermarkTest {
         return new Watermark(CommitNote.none(offset), () -> Long.MAX_VALUE);
     }
 
-    /** A topic, a client and workers that settle the rows of a key in their order; owners die and are succeeded. */
+    /** Simulates a partition, its consumer and workers, with crashes and clean handovers. */
     private static final class Trial {
         private final Random random;
         private final TreeMap<Long, Object> topic = new TreeMap<>();
@@ -146,7 +147,7 @@ class WatermarkTest {
         private CommitNote stands = CommitNote.none(0);
         private long next;
 
-        /** What was settled before the owner left in order; nothing after one that died. */
+        /** Offsets that the previous owner settled before a clean handover; empty after a crash. */
         private Set<Long> known = new HashSet<>();
 
         private Set<Long> settled = new HashSet<>();
@@ -176,7 +177,7 @@ class WatermarkTest {
                 }
             }
             assertThat(runs).hasSameSizeAs(topic);
-            // Looked at twice after an owner who left in order: one row of each key at most.
+            // After a clean handover, at most one row per key is processed again.
             assertThat(again).isLessThanOrEqualTo(3);
             commit();
             assertThat(stands.offset()).isEqualTo(topic.lastKey() + 1);
@@ -221,7 +222,7 @@ class WatermarkTest {
                 if (before == 0) {
                     long last = settledUpTo.getOrDefault(key, -1L);
                     assertThat(row).isGreaterThan(last);
-                    // Nothing of the key between the two was passed over.
+                    // No row of the key was skipped in between.
                     assertThat(topic.subMap(last + 1, row).values()).doesNotContain(key);
                     settledUpTo.put(key, row);
                 }
@@ -232,7 +233,7 @@ class WatermarkTest {
         private void commit() {
             CommitNote now = watermark.note();
             assertThat(now.offset()).isGreaterThanOrEqualTo(stands.offset());
-            // Short enough to be cut now and then.
+            // The small limit sometimes truncates the metadata.
             stands = CommitNote.parse(now.offset(), now.text(random.nextBoolean() ? CommitNote.MOST_CHARS : 40));
         }
 
@@ -252,7 +253,7 @@ class WatermarkTest {
     }
 
     @Test
-    void theOldestOpenRecordIsOfTheBatchInWhichItWasRead() {
+    void oldestUnsettledRecordHasTimeOfItsPoll() {
         Assignment assignment = new Assignment(new TopicPartition("t", 0), from(0));
         assertThat(assignment.oldestOpen()).isEmpty();
         long start = System.nanoTime();
@@ -271,7 +272,7 @@ class WatermarkTest {
     }
 
     @Test
-    void batchesBehindAnOpenRecordDoNotPileUp() {
+    void pollTimesStayBoundedBehindUnsettledRecord() {
         Assignment assignment = new Assignment(new TopicPartition("t", 0), from(0));
         for (long offset = 0; offset < 10_000; offset++) {
             begun(assignment, offset);

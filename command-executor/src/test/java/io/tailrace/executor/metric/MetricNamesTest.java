@@ -13,14 +13,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The executor's metrics and the table in the reference, name by name. */
+/** Tests the executor's metrics and checks their names against the reference documentation. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_executor_[a-z_]+";
 
-    /** A handler of events may answer to whatever stands in rows. */
+    /** An event pattern can match any number of names. */
     @Test
-    void namesDoNotBecomeMetersWithoutEnd() {
+    void limitsCardinalityOfNameTag() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "billing", 1);
         for (int i = 0; i < 2 * Names.MOST; i++) {
@@ -40,7 +40,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void theOldestIsAsOldAsItIs() {
+    void reportsAgeOfOldestUnsettledRecord() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
         var age = registry.get("tailrace.executor.oldest.overdue.age").gauge();

@@ -32,7 +32,7 @@ class DecisionsTest {
     private static final SQLException GONE = new SQLException("closed", "08003");
 
     @Test
-    void aFailureWaitsByThePolicyAndDiesWithTheLastAttempt() {
+    void failureBacksOffUntilAttemptsAreExhausted() {
         assertThat(decide(Result.failure("no"), null, facts(0, 0)))
                 .isInstanceOfSatisfying(Decision.Wait.class, wait -> {
                     assertThat(wait.used()).isEqualTo(1);
@@ -49,7 +49,7 @@ class DecisionsTest {
     }
 
     @Test
-    void whatMayKillIsNeverDeadBeforeItHas() {
+    void provisionalFailureNeverMarksRowDead() {
         assertThat(Decisions.workerDied(facts(0, 0)).until()).isEqualTo(Until.after(Duration.ofSeconds(10)));
         Decision.Wait last = Decisions.workerDied(facts(4, 0));
         assertThat(last.used()).isEqualTo(1);
@@ -57,14 +57,14 @@ class DecisionsTest {
     }
 
     @Test
-    void theRowsOwnNumberOfAttemptsCounts() {
+    void rowMaxAttemptsOverridesPolicy() {
         Decisions.Facts facts = new Decisions.Facts(
                 row(1, OptionalInt.of(2)), RetryPolicy.COMMANDS, Duration.ofSeconds(60), Veil.NONE, 0, NOW, 0.5);
         assertThat(decide(Result.failure("no"), null, facts)).isInstanceOf(Decision.Die.class);
     }
 
     @Test
-    void whatAHandlerQuotesOfTheRowsSecretsIsNotWrittenDown() {
+    void masksSecretsInHandlerErrors() {
         Veil veil = SecretPaths.of(List.of("card"))
                 .veil(Bytes.utf8("{\"card\":\"4711\"}"), "application/json", Headers.empty());
         Decisions.Facts facts = new Decisions.Facts(
@@ -83,7 +83,7 @@ class DecisionsTest {
     }
 
     @Test
-    void whatWouldNotHelpDiesAtOnce() {
+    void permanentFailureIsNotRetried() {
         assertThat(decide(Result.rejected("no"), null, facts(0, 0)))
                 .isInstanceOfSatisfying(
                         Decision.Die.class, die -> assertThat(die.reason()).isEqualTo(Reason.REJECTED));
@@ -96,7 +96,7 @@ class DecisionsTest {
     }
 
     @Test
-    void aNameThatNobodyAnswersToWaitsIfToldButNotForWhatIsNoName() {
+    void missingHandlerPausesOnlyValidNamesWithWaitPolicy() {
         assertThat(Decisions.missing(named("send-invoice"), true, "nobody"))
                 .isInstanceOfSatisfying(
                         Decision.Hold.class, hold -> assertThat(hold.name()).isEqualTo("send-invoice"));
@@ -109,7 +109,7 @@ class DecisionsTest {
     }
 
     @Test
-    void onlyWhatTheDatabaseLacksMayBeAnOutageAndNotForEver() {
+    void resourceErrorMayBeOutageAtMostThreeTimes() {
         SQLException full = new SQLException("no space left on device", "53100");
         RuntimeException locks = new RuntimeException(new SQLException("out of shared memory", "53200"));
         assertThat(Decisions.mayBeOutage(full, facts(0, 2))).isTrue();
@@ -118,7 +118,7 @@ class DecisionsTest {
         assertThat(Decisions.mayBeOutage(new SQLException("temp_file_limit", "53400"), facts(0, 0)))
                 .isFalse();
         assertThat(Decisions.mayBeOutage(null, facts(0, 0))).isFalse();
-        // The database was asked, and nobody else has met it.
+        // If the database check finds no outage, the error uses an attempt.
         assertThat(decide(null, full, facts(0, 0)))
                 .isInstanceOfSatisfying(
                         Decision.Wait.class, wait -> assertThat(wait.used()).isEqualTo(1));
@@ -128,7 +128,7 @@ class DecisionsTest {
     }
 
     @Test
-    void aConflictIsRepeatedThreeTimes() {
+    void retriesConflictThreeTimes() {
         RuntimeException deadlock = new RuntimeException(new SQLException("deadlock", "40P01"));
         for (int before = 0; before < 3; before++) {
             assertThat(decide(null, deadlock, facts(0, before))).isEqualTo(new Decision.Repeat(StepBack.CONFLICT));
@@ -141,7 +141,7 @@ class DecisionsTest {
     }
 
     @Test
-    void aLostConnectionUsesNothingOnlyIfItIsOurs() {
+    void onlyLossOfClaimConnectionUsesNoAttempt() {
         SQLException elsewhere = new SQLException("another database is down", "08006");
         assertThat(decide(null, elsewhere, facts(0, 0))).isInstanceOf(Decision.Wait.class);
         Ending ending = new Ending(null, elsewhere, Ended.NOT, false);
@@ -152,7 +152,7 @@ class DecisionsTest {
     }
 
     @Test
-    void aTimeoutUsesAnAttemptThoughItTakesTheConnectionToo() {
+    void timeoutUsesAttemptEvenIfConnectionIsLost() {
         Ending idle = new Ending(null, new SQLException("idle in transaction", "25P03"), Ended.NOT, false);
         assertThat(Decisions.after(idle, GONE, facts(0, 0))).isInstanceOf(Decision.Wait.class);
         Ending interrupted = new Ending(null, new InterruptedException(), Ended.TIMEOUT, false);
@@ -167,20 +167,20 @@ class DecisionsTest {
     }
 
     @Test
-    void aStopUsesNothing() {
+    void shutdownUsesNoAttempt() {
         Ending cancelled = new Ending(null, new SQLException("cancelled", "57014"), Ended.STOP, false);
         assertThat(Decisions.after(cancelled, null, facts(4, 0))).isEqualTo(new Decision.Repeat(StepBack.LOST));
     }
 
     @Test
-    void anErrorAtCommitUsesAnAttempt() {
+    void commitErrorUsesAttempt() {
         assertThat(Decisions.afterCompletion(new SQLException("deferred constraint", "23503"), facts(0, 0)))
                 .isInstanceOfSatisfying(
                         Decision.Wait.class, wait -> assertThat(wait.used()).isEqualTo(1));
     }
 
     @Test
-    void snoozeAndUnavailableUseNothingWithinTheirLimits() {
+    void snoozeAndUnavailableUseNoAttemptWithinLimits() {
         assertThat(decide(Result.snooze(NOW.plusSeconds(5)), null, facts(4, 0)))
                 .isEqualTo(new Decision.Wait(0, Until.at(NOW.plusSeconds(5).toEpochMilli()), null, Outcome.SNOOZED));
         assertThat(decide(Result.snooze(Instant.MIN), null, facts(4, 0)))

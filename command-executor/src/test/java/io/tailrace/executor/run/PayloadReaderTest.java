@@ -111,7 +111,7 @@ class PayloadReaderTest {
     }
 
     @Test
-    void whatIsUnreadableIsNamedByFieldAndPositionAndNotByItsValue() {
+    void errorNamesFieldAndPositionButNotValue() {
         unreadable(
                 "{\"customer\": \"c\", \"lines\": [{\"sku\": \"a\", \"count\": 1},\n {\"sku\": \"b\", \"count\": \"s3cret\"}]}",
                 "the value does not fit int in field lines[1].count at line 2, column 24 (InvalidFormatException)");
@@ -141,7 +141,7 @@ class PayloadReaderTest {
             {"card": {"cents": 1, "cents": 4711}}          | given twice       | card.cents
             {"count": 1} {"count": 4711}                   | more than one     | line 1,
             """)
-    void aValueIsNeverChangedOrMadeUpToFit(String payload, String problem, String field) {
+    void rejectsLossyOrMissingValues(String payload, String problem, String field) {
         Handlers upcasting =
                 Handlers.builder().add(Upcaster.of("ship", 1, same -> same)).build();
         assertThatThrownBy(() -> mixed(Handlers.none(), payload))
@@ -152,7 +152,7 @@ class PayloadReaderTest {
     }
 
     @Test
-    void whatLosesNothingIsRead() throws Exception {
+    void acceptsLosslessConversions() throws Exception {
         Mixed read = mixed(Handlers.none(), """
                 {"card": {"cents": 9007199254740993.0}, "bean": {"cents": 0}, "flat": {"id": 0, "cents": 0},
                  "count": "42", "rows": [[42.0, 1e2]], "flag": 1, "unknown": 1.5}""");
@@ -165,7 +165,7 @@ class PayloadReaderTest {
     }
 
     @Test
-    void anApplicationGivesItsOwnMapper() throws Exception {
+    void usesCustomObjectMapper() throws Exception {
         ObjectMapper own = PayloadMapper.strict()
                 .propertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE)
                 .build();
@@ -189,7 +189,7 @@ class PayloadReaderTest {
     }
 
     @Test
-    void upcastersBringAPayloadToTheVersionOfItsHandler() throws Exception {
+    void upcastsToHandlerVersion() throws Exception {
         Handlers upcasting = Handlers.builder().add(TO_2).add(TO_3).build();
         Ship toThree = new Ship(Optional.of(Versions.upTo(3)));
         Ship toTwo = new Ship(Optional.of(Versions.upTo(2)));
@@ -214,7 +214,7 @@ class PayloadReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"12345678901234567.89", "0.10", "1e400", "-0.000000000000000000001", "100"})
-    void anUpcasterLeavesAmountsAsTheyWere(String total) throws Exception {
+    void upcastingPreservesDecimalPrecision(String total) throws Exception {
         Handlers upcasting = Handlers.builder()
                 .add(Upcaster.of("ship", 1, payload -> payload))
                 .build();
@@ -230,7 +230,7 @@ class PayloadReaderTest {
     }
 
     @Test
-    void anUpcasterThatThrowsMakesThePayloadUnreadable() {
+    void failingUpcasterMakesPayloadUnreadable() {
         Handlers upcasting = Handlers.builder().add(TO_3).build();
         assertThatThrownBy(() -> read(upcasting, "ship.v2", "\"s3cret\"", new Ship(Optional.empty()), Shipment.class))
                 .isInstanceOf(PayloadUnreadable.class)

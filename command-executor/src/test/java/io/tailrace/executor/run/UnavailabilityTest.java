@@ -20,7 +20,7 @@ class UnavailabilityTest {
     private final UUID second = new UUID(0, 2);
 
     @Test
-    void theOldestOfANameIsToldUntilItIsOver() {
+    void reportsAgeOfOldestUnavailableRowUntilCleared() {
         rows.again(first, "mail", WAIT, "no answer");
         pass(WAIT);
         rows.again(first, "mail", WAIT, "no answer");
@@ -35,7 +35,7 @@ class UnavailabilityTest {
     }
 
     @Test
-    void aRowThatWentElsewhereIsForgotten() {
+    void expiresRowThatIsNotRetriedHere() {
         rows.again(first, "mail", WAIT, "no answer");
         pass(WAIT.plus(Unavailability.LOST));
         assertThat(age()).isEqualTo(15 * 60);

@@ -29,7 +29,7 @@ class AnswersTest {
     private static final UUID ID = UUID.fromString("01a229d0-b4b3-79a0-b24f-b5e05ae5a289");
 
     @Test
-    void aTrailIsReadBackFromTheRowAsItWasWritten() {
+    void errorTrailRoundTripsThroughLastError() {
         ErrorTrail thrown = ErrorTrail.of(new IllegalStateException("one: two\nthree"));
         assertThat(readBack(thrown)).isEqualTo(thrown);
         ErrorTrail returned = ErrorTrail.of("Failure", "card declined");
@@ -42,9 +42,9 @@ class AnswersTest {
         assertThat(back.message()).isEqualTo(ErrorTrail.of("Failure", message).message());
     }
 
-    /** What an operator's control says of a row is its name; the second dead letter is as whole as the first one. */
+    /** An operator's requeue carries no payload, but a second dead letter must be as complete as the first. */
     @Test
-    void aRecordWithoutItsRowsPayloadIsCompletedFromTheRow() {
+    void fillsOmittedPayloadAndHeadersFromRow() {
         Headers headers = dead(
                         requeued(null), row("{\"n\": 1}", "{\"channel\":\"web\",\"n\":1,\"ce_id\":\"x\",\"\":\"y\"}"))
                 .headers();
@@ -52,13 +52,13 @@ class AnswersTest {
         assertThat(headers.text(HeaderName.CONTENT_TYPE)).contains("application/json");
         assertThat(headers.text(HeaderName.CE_TENANTID)).contains("acme");
         assertThat(headers.text("channel")).contains("web");
-        assertThat(headers.text("n")).as("no text").isEmpty();
+        assertThat(headers.text("n")).as("non-string header value").isEmpty();
         assertThat(headers.text(HeaderName.CE_ID)).as("reserved").contains(ID.toString());
         assertThat(dead(requeued(null), row("{\"n\": 1}", null)).value()).isEqualTo(Bytes.utf8("{\"n\": 1}"));
     }
 
     @Test
-    void aRowWithoutAPayloadIsSaidToHaveNone() {
+    void marksNullPayloadInHeader() {
         Answer answer = dead(requeued(null), row(null, "{\"channel\":\"web\"}"));
         assertThat(answer.value()).isNull();
         assertThat(answer.headers().text(HeaderName.PAYLOAD)).contains("null");
@@ -70,19 +70,19 @@ class AnswersTest {
     }
 
     @Test
-    void aRecordThatCameWholeStaysAsItIs() {
+    void keepsCompleteRecordUnchanged() {
         DueRecord whole = requeued("[2]");
         Answer answer = dead(whole, row("{\"n\": 1}", "{\"channel\":\"web\"}"));
         assertThat(answer.value()).isEqualTo(whole.value());
         assertThat(answer.headers().text("channel")).isEmpty();
-        // A row that is found settled was not read to its payload.
+        // The payload of a finished row is not read.
         assertThat(Answers.done(requeued(null), row(null, null)).headers().text(HeaderName.PAYLOAD))
                 .contains("omitted");
     }
 
-    /** One row may be asked for with what another one's record said: its secrets are found by its own name. */
+    /** The record may carry another row's headers, but redaction depends on the row's own name. */
     @Test
-    void aRowIsAnsweredForInItsOwnNameAndWithNothingOfAnother() {
+    void replacesHeadersCopiedFromAnotherRow() {
         DueRecord asked = due(
                 null,
                 Headers.builder()
@@ -112,7 +112,7 @@ class AnswersTest {
     }
 
     @Test
-    void aCommandThatTheRouterAsksForKeepsItsPlace() {
+    void routerQueryAtRevisionZeroIsNotTreatedAsReschedule() {
         Headers none = Headers.builder().build();
         assertThat(Answers.hasLeftItsPlace(due(null, none, 0, new Place(0, 0)), row(null, null)))
                 .isFalse();
