@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 
-/** Runs verbs in the test's JVM. */
+/** Runs command-line verbs in the test's JVM. */
 public final class InProcess {
     private InProcess() {}
 
@@ -21,13 +21,13 @@ public final class InProcess {
         all.addAll(List.of("--config", config.toString()));
         StringWriter output = new StringWriter();
         int exit = Tailrace.commandLine()
-                // The usual strategy changes the log levels of the JVM.
+                // The default strategy would change the log levels of this JVM.
                 .setExecutionStrategy(new CommandLine.RunLast())
                 .setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(output))
                 .execute(all.toArray(String[]::new));
         assertThat(exit)
-                .withFailMessage("`%s` ended with %d: %s", arguments, exit, output)
+                .withFailMessage("`%s` exited with code %d: %s", arguments, exit, output)
                 .isZero();
         return output.toString();
     }

@@ -1,4 +1,4 @@
-/** The command line, opened to the system tests. */
+/** Gives the system tests access to package-private classes of the command line. */
 @NullMarked
 package io.tailrace.cli;
 

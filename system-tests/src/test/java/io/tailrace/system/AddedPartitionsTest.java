@@ -20,7 +20,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An operator adds partitions to all of Tailrace's own topics while the parts run. */
+/** Tests adding partitions to all of Tailrace's own topics while the pipeline runs. */
 @RealParts
 @Tag("ci")
 class AddedPartitionsTest {
@@ -29,7 +29,7 @@ class AddedPartitionsTest {
     private static final int KEYS = 8;
 
     @Test
-    void allPartsGoOnInOrderAndAddedPartitionsStayEmpty(Stack stack) throws Exception {
+    void keepsOrderAndLeavesAddedPartitionsEmpty(Stack stack) throws Exception {
         App app = App.on(stack);
         try (Pipeline pipeline = Pipeline.running(stack, settings -> settings.route("sales.*"));
                 Admin admin = stack.admin()) {
@@ -56,7 +56,7 @@ class AddedPartitionsTest {
             }
             stack.reader().awaitCount(KEYS, PATIENCE, pipeline.topics().deadLetters(Topics.EVENTS));
 
-            // An operator's configuration need not state the right count.
+            // A replay must work even if the operator's configuration has the wrong partition count.
             pipeline.change(settings -> settings.with("topics.partitions", "2"));
             assertThat(pipeline.deadLetters()
                             .replay(Topics.EVENTS, Selection.ALL, new Replay.Order("1", "test", false))

@@ -11,15 +11,18 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** An application: inserts rows in its own transactions, with plain SQL, and has tables of its own. Thread-safe. */
+/**
+ * A test application that inserts events and commands with plain SQL and reads the rows that handlers wrote.
+ * Thread-safe.
+ */
 final class App {
 
     static final String EVENTS = "tailrace.outbox";
     static final String COMMANDS = "tailrace.internal_command";
 
     /**
-     * The application's own tables. No constraint: a second effect of a command is to be seen, not refused. seq is the order of effects
-     * within a key, xid the transaction that an effect committed with.
+     * The application's tables. {@code app.effect} has no unique constraint, so that duplicates are visible. Its column
+     * {@code seq} orders the effects of a key, and {@code xid} identifies the writing transaction.
      */
     static final String TABLES = """
             CREATE SCHEMA app;
@@ -36,43 +39,41 @@ final class App {
         this.stack = stack;
     }
 
-    /** Makes the application's own tables. */
+    /** Creates the application's tables. */
     static App on(Stack stack) throws SQLException {
         stack.execute(TABLES);
         return new App(stack);
     }
 
-    /** One whose tables are there. */
-    static App in(Stack stack) {
+    /** Uses tables that already exist. */
+    static App attach(Stack stack) {
         return new App(stack);
     }
 
-    /** What is done in one transaction. */
     interface Work<T> {
-        T in(Connection connection) throws SQLException;
+        T run(Connection connection) throws SQLException;
     }
 
-    /** One transaction, committed. */
     <T> T transact(Work<T> work) throws SQLException {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
-            T result = work.in(connection);
+            T result = work.run(connection);
             connection.commit();
             return result;
         }
     }
 
-    /** Mends what handlers wait for. */
+    /** Turns on a named switch. Handlers whose payload names the switch stop failing. */
     void switchOn(String name) throws SQLException {
         stack.execute("INSERT INTO app.switch VALUES ('" + name + "')");
     }
 
-    /** An event in a transaction of its own. */
+    /** Commits one event. */
     UUID event(String name, @Nullable String key, int n) throws SQLException {
         return transact(connection -> event(connection, name, key, n));
     }
 
-    /** Some events of a name and key, numbered from {@code first}, in a transaction of their own. */
+    /** Commits events numbered from {@code first}, in one transaction. */
     List<UUID> events(String name, @Nullable String key, int first, int count) throws SQLException {
         return transact(connection -> {
             List<UUID> ids = new ArrayList<>();
@@ -83,7 +84,7 @@ final class App {
         });
     }
 
-    /** A command in a transaction of its own. */
+    /** Commits one command for {@link EffectHandler}. */
     UUID command(@Nullable String key, String payload) throws SQLException {
         return transact(connection -> command(connection, EffectHandler.NAME, key, payload));
     }
@@ -123,10 +124,10 @@ final class App {
         }
     }
 
-    /** What a handler wrote and committed. */
+    /** A row that a handler committed to {@code app.effect}. */
     record Effect(long seq, String commandId, @Nullable String key, int n, int attempt) {}
 
-    /** In the order in which they were written. */
+    /** Returns all effects in insertion order. */
     List<Effect> effects() throws SQLException {
         List<Effect> effects = new ArrayList<>();
         try (Connection connection = stack.connect();
@@ -141,7 +142,7 @@ final class App {
         return effects;
     }
 
-    /** The numbers of a key's effects, in their order. */
+    /** Returns the payload numbers of a key's effects, in insertion order. */
     List<Integer> effectsOf(String key) throws SQLException {
         return effects().stream()
                 .filter(effect -> key.equals(effect.key()))
@@ -149,12 +150,11 @@ final class App {
                 .toList();
     }
 
-    /** The one number that a query answers. */
     long number(String query) throws SQLException {
         return Long.parseLong(text(query));
     }
 
-    /** The one text that a query answers. */
+    /** Returns the first value of the result. SQL NULL becomes the string "null". */
     String text(String query) throws SQLException {
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
@@ -164,7 +164,6 @@ final class App {
         }
     }
 
-    /** A column of a command's row. */
     String row(UUID id, String column) throws SQLException {
         return text("SELECT " + column + " FROM " + COMMANDS + " WHERE id = '" + id + "'");
     }

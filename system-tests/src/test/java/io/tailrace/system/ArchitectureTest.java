@@ -46,15 +46,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
-/**
- * Who may know whom. The build keeps the modules apart by their dependencies; here stand the same rules in words, and those
- * that hold inside a module.
- */
+/** Checks the allowed dependencies between modules and packages, and the size limits of the code. */
 class ArchitectureTest {
 
     private static final String ROOT = "io.tailrace.";
 
-    /** Module, by its package, and the modules that it may know. */
+    /** Maps each module's package to the modules it may depend on. */
     private static final Map<String, Set<String>> MAY_KNOW = Map.ofEntries(
             Map.entry("contract", Set.of()),
             Map.entry("client", Set.of("contract")),
@@ -86,7 +83,7 @@ class ArchitectureTest {
                             "embedded",
                             "proof")));
 
-    /** Stages that only compute: their tests need nothing but them. */
+    /** Packages without I/O, which can be tested in isolation. */
     private static final String[] PURE = {
         ROOT + "router.decode..",
         ROOT + "router.decide..",
@@ -96,17 +93,17 @@ class ArchitectureTest {
         ROOT + "broker.store..",
     };
 
-    /** Classes that may read the time of the machine or sleep, each with its reason. */
+    /** Classes that may read the system clock or sleep. Give a reason for each. */
     private static final Set<String> OWN_TIME = Set.of(
             // Estimates the broker's retention limit, which follows the machine's time and no injected clock.
             ROOT + "broker.GroupBeginning");
 
-    /** Constructors with more than seven parameters, each with its reason. Records of configuration are free. */
+    /** Classes exempt from the limit of seven constructor parameters. Give a reason for each. Records are always exempt. */
     private static final Set<String> MANY_PARAMETERS = Set.of();
 
-    /** Files with more than 400 lines, each with its reason. */
+    /** Files exempt from the limit of 400 lines. Give a reason for each. */
     private static final Set<String> LONG_FILES = Set.of(
-            // One entry for each key of the configuration, in the order of its page.
+            // Lists all configuration keys in the order of the reference page.
             "Keys.java");
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -114,7 +111,7 @@ class ArchitectureTest {
             .importPackages("io.tailrace");
 
     @Test
-    void everyModuleKnowsOnlyWhomItMay() {
+    void modulesUseOnlyAllowedDependencies() {
         MAY_KNOW.forEach((module, known) -> {
             List<String> others = MAY_KNOW.keySet().stream()
                     .filter(other -> !other.equals(module) && !known.contains(other))
@@ -133,7 +130,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theContractIsPlainJava() {
+    void contractDependsOnlyOnJdkWithoutJdbc() {
         classes()
                 .that()
                 .resideInAPackage(ROOT + "contract..")
@@ -145,7 +142,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theClientAddsOnlyJdbc() {
+    void clientDependsOnlyOnContractAndJdk() {
         classes()
                 .that()
                 .resideInAPackage(ROOT + "client..")
@@ -157,7 +154,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void pureStagesKnowNoKafkaNoDatabaseAndNoLog() {
+    void purePackagesUseNoKafkaJdbcOrLogging() {
         noClasses()
                 .that()
                 .resideInAnyPackage(PURE)
@@ -169,7 +166,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheTopologyKnowsKafkaStreams() {
+    void onlyTopologyAndBrokerUseKafkaStreams() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "broker..")
@@ -179,9 +176,9 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** The proof runs Debezium as it is sold, for comparison. */
+    /** The proof module is exempt because it runs stock Debezium for comparison. */
     @Test
-    void onlyTheReadingOfTheLogKnowsDebezium() {
+    void onlyWalReaderUsesDebezium() {
         noClasses()
                 .that(inMainCode())
                 .and()
@@ -192,9 +189,9 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** A connection may be handed on; who makes statements of it and reads rows is one package of the module. */
+    /** Other packages may pass a connection along, but may not use statements or result sets. */
     @Test
-    void sqlHasOnePlaceInEachModule() {
+    void onlyListedPackagesExecuteSql() {
         DescribedPredicate<JavaClass> statements = assignableTo(Statement.class)
                 .or(assignableTo(ResultSet.class))
                 .or(type(DriverManager.class))
@@ -212,7 +209,7 @@ class ArchitectureTest {
                         ROOT + "testing..",
                         ROOT + "proof..",
                         ROOT + "cli..")
-                // A connection that refuses some calls has to name the results of all.
+                // A Connection wrapper has to declare these types as return types.
                 .and(not(assignableTo(Connection.class)))
                 .should()
                 .dependOnClassesThat(statements)
@@ -220,22 +217,22 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** Time is a parameter, and a wait is one that a stop can cut short. */
+    /** Clocks must be injected, and a shutdown must be able to end every wait. */
     @Test
-    void nobodyReadsTheMachinesTimeOrSleeps() {
+    void mainCodeNeitherReadsSystemClockNorSleeps() {
         noClasses()
                 .that(inMainCode())
                 .and(not(describe("listed", type -> OWN_TIME.contains(type.getName()))))
                 .should()
                 .accessTargetWhere(
-                        describe("it reads the time of the machine or sleeps", ArchitectureTest::readsTimeOrSleeps))
+                        describe("the target reads the system clock or sleeps", ArchitectureTest::readsTimeOrSleeps))
                 .allowEmptyShould(true)
                 .check(CLASSES);
     }
 
-    /** A part that reads a key which a running process takes up hears of its change; and whoever holds parts hands it on. */
+    /** Parts that wrap other parts must implement reload too, in order to forward it. */
     @Test
-    void whoReadsAKeyThatIsReloadedHearsOfItsChange() {
+    void readersOfReloadableKeysImplementReload() {
         Set<String> reloaded = CLASSES.get(ROOT + "cli.runtime.ConfigReload").getMethods().stream()
                 .filter(method -> method.getName().equals("taken"))
                 .flatMap(method -> method.getMethodCallsFromSelf().stream())
@@ -244,7 +241,7 @@ class ArchitectureTest {
                         && !target.getName().equals("with"))
                 .map(AccessTarget::getFullName)
                 .collect(Collectors.toSet());
-        assertThat(reloaded).as("keys that are taken up").hasSizeGreaterThanOrEqualTo(2);
+        assertThat(reloaded).as("reloadable keys").hasSizeGreaterThanOrEqualTo(2);
         DescribedPredicate<JavaClass> hears = describe(
                 "a part that can be reloaded",
                 type -> type.isAssignableTo(Part.class)
@@ -258,7 +255,7 @@ class ArchitectureTest {
                 .and(not(hears))
                 .should()
                 .accessTargetWhere(describe(
-                        "it reads a key that is reloaded",
+                        "the target is a reloadable key",
                         access -> reloaded.contains(access.getTarget().getFullName())))
                 .check(CLASSES);
         classes()
@@ -271,7 +268,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void everyPackageSaysWhatItIsAndIsNullMarked() {
+    void everyPackageHasNullMarkedPackageInfo() {
         classes()
                 .should(new ArchCondition<>("be in a package with a @NullMarked package-info") {
                     @Override
@@ -285,7 +282,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void constructorsStaySmall() {
+    void constructorsHaveAtMostSevenParameters() {
         constructors()
                 .that(describe(
                         "are of plain classes",
@@ -306,7 +303,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void filesStaySmall() throws IOException {
+    void filesHaveAtMost400Lines() throws IOException {
         List<String> tooLong = new ArrayList<>();
         for (Path file : sources()) {
             long lines = Files.readString(file).lines().count();
@@ -334,12 +331,12 @@ class ArchitectureTest {
         }
     }
 
-    /** What an operator runs, without the servers and fixtures for trying and testing. */
+    /** Matches production code, excluding the embedded servers and test fixtures. */
     private static DescribedPredicate<JavaClass> inMainCode() {
         return not(resideInAnyPackage(ROOT + "embedded..", ROOT + "testkit..")).as("main code");
     }
 
-    /** Calls and method references alike. */
+    /** Matches both calls and method references. */
     private static boolean readsTimeOrSleeps(JavaAccess<?> access) {
         if (!(access.getTarget() instanceof CodeUnitAccessTarget target)) {
             return false;

@@ -15,21 +15,24 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a row into the test's own table and then does what the payload says. In children it is found by ServiceLoader, where {@link #provided}
- * stands on the class path: everywhere else it would work for a subscription that there is not.
+ * A test event handler that inserts a row into {@code app.effect}, then sleeps, fails or succeeds as the payload
+ * specifies.
+ *
+ * <p>Child JVMs find it through the directory from {@link #provided}. It is not registered globally, because most tests
+ * do not configure its subscription.
  */
 public final class BillingHandler implements EventHandler {
 
     static final String BILLING = "billing";
 
     /**
-     * What an event asks for.
+     * The event payload.
      *
-     * @param n number within its key
-     * @param sleepMs the run takes at least so long
-     * @param fail so many first attempts throw
-     * @param unless throws until this switch is on
-     * @param needs what it depends on is unavailable until this switch is on
+     * @param n sequence number within the key
+     * @param sleepMs minimum duration of the run
+     * @param fail number of initial attempts that throw
+     * @param unless the handler fails until this switch is on
+     * @param needs the handler reports an unavailable dependency until this switch is on
      */
     record Job(
             Integer n,
@@ -68,7 +71,7 @@ public final class BillingHandler implements EventHandler {
             }
         }
         if (event.attempt() <= job.fail()) {
-            throw new IllegalStateException("attempt " + event.attempt() + " fails as it was told");
+            throw new IllegalStateException("attempt " + event.attempt() + " fails as the payload requests");
         }
         if (job.unless() != null && !isOn(event.connection(), job.unless())) {
             return Result.failure("switch " + job.unless() + " is off");
@@ -87,7 +90,7 @@ public final class BillingHandler implements EventHandler {
         }
     }
 
-    /** A directory that names this handler to a ServiceLoader. */
+    /** Registers this handler for ServiceLoader in the directory, and returns the directory as a class path entry. */
     static Path provided(Path directory) throws IOException {
         Path services = Files.createDirectories(directory.resolve("META-INF/services"));
         Files.writeString(services.resolve(EventHandler.class.getName()), BillingHandler.class.getName());

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A part in a JVM of its own, started by the command line. Not thread-safe. */
+/** An engine, router or executor that runs in a child JVM, started through the command line. Not thread-safe. */
 final class Child {
 
     static final String MAIN = "io.tailrace.cli.Tailrace";
@@ -26,36 +26,36 @@ final class Child {
         this.jvm = jvm;
     }
 
-    /** Starts it and does not wait. */
+    /** Starts the part without waiting for it. */
     static Child start(Stage stage, Path config) {
         return new Child(cli("run", stage.text(), "--config", config.toString()));
     }
 
-    /** The same with more on its class path. */
+    /** Starts the part with an additional class path entry. */
     static Child start(Stage stage, Path config, Path classes) {
         return new Child(java().classPath(classes)
                 .arguments("run", stage.text(), "--config", config.toString())
                 .start());
     }
 
-    /** The command line with these arguments, in a JVM of its own. */
+    /** Runs the command line in a child JVM. */
     static ChildJvm cli(String... arguments) {
         return java().arguments(arguments).start();
     }
 
     private static ChildJvm.Builder java() {
         return ChildJvm.of(MAIN)
-                // Not this module's: its own log, on its own stderr, is what is waited for.
+                // Tests wait for lines on the child's stderr, but this module's configuration logs to a file.
                 .property("logback.configurationFile", "logback.xml")
                 .heap("384m");
     }
 
-    /** Waits until the part was started: it is on its way to be ready, or is. */
+    /** Waits until the HTTP listener is up. The part may not be ready yet. */
     void awaitStarted() {
         jvm.awaitLine(LISTENS, READY_WITHIN);
     }
 
-    /** Waits until its readiness says that it makes progress. */
+    /** Waits until the readiness probe succeeds. */
     void awaitReady() {
         String line = jvm.awaitLine(LISTENS, READY_WITHIN);
         URI ready = URI.create(
@@ -66,12 +66,11 @@ final class Child {
                 .until(() -> status(ready) == 200);
     }
 
-    /** All it has written to its console. */
+    /** Returns all console output so far. */
     String console() {
         return String.join("\n", jvm.output());
     }
 
-    /** What it shows on a path of its listener. */
     String show(String path) {
         String line = jvm.awaitLine(LISTENS, READY_WITHIN);
         URI uri = URI.create(
@@ -83,7 +82,7 @@ final class Child {
         }
     }
 
-    /** Waits until so many lines of its console hold a text; the last of them. */
+    /** Waits until {@code count} console lines contain the text, and returns the last of them. */
     String awaitLine(int count, String text) {
         return await(count + " lines with \"" + text + "\"")
                 .pollInterval(Duration.ofMillis(50))
@@ -96,19 +95,19 @@ final class Child {
                 .get(count - 1);
     }
 
-    /** SIGHUP. */
+    /** Sends SIGHUP. */
     void hangUp() {
         jvm.hangUp();
     }
 
-    /** kill -9. */
+    /** Sends SIGKILL. */
     void kill() {
         jvm.kill();
     }
 
     private int status(URI uri) throws IOException {
         if (!jvm.isAlive()) {
-            throw new AssertionError("ended on its own:\n" + String.join("\n", jvm.output()));
+            throw new AssertionError("The child process exited unexpectedly:\n" + String.join("\n", jvm.output()));
         }
         HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
         try {

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * P3 and P6 with many hands on the same rows: two executors, one with a clock that is ahead and one that is behind, connections that are
- * cut, operators who cancel and requeue what runs at that moment, and a release that is half rolled out.
+ * Tests that commands run once and in order under contention. Two executors with skewed clocks face terminated
+ * connections, concurrent cancels and requeues, and a partial rollout.
  */
 @RealParts
 class CommandsUnderPressureTest {
@@ -69,7 +69,7 @@ class CommandsUnderPressureTest {
 
     @Test
     @Tag("ci")
-    void tenThousandAreDueInOneInstantAndConnectionsAreCut() throws Exception {
+    void burstOfTenThousandSurvivesTerminatedConnections() throws Exception {
         int keys = 200;
         int each = 50;
         scheduleBurst("burst-", keys, each);
@@ -82,10 +82,10 @@ class CommandsUnderPressureTest {
         assertOnceInOrderAndInTime("burst-", keys * each);
     }
 
-    /** Both at once and in the middle of it: of what was captured, what was due and what was released, nothing is committed or all. */
+    /** Both are killed together in mid-burst. Capturing, scheduling and dispatching must each be atomic. */
     @Test
     @Tag("ci")
-    void engineAndRouterAreKilledUnderADueBurst() throws SQLException {
+    void burstSurvivesKillOfEngineAndRouter() throws SQLException {
         int keys = 40;
         int each = 50;
         pipeline.stop(Stage.ENGINE).stop(Stage.ROUTER);
@@ -95,17 +95,19 @@ class CommandsUnderPressureTest {
         router.awaitReady();
         scheduleBurst("killed-", keys, each);
         await().pollInterval(Duration.ofMillis(5)).atMost(PATIENCE).until(() -> burst("killed-", "TRUE") > 0);
-        // More of it has yet to be captured.
+        // Leaves rows to capture at the time of the kill.
         scheduleBurst("killed-", keys, each);
         engine.kill();
         router.kill();
-        assertThat(burst("killed-", "TRUE")).as("effects when they were killed").isLessThan(2 * keys * each);
+        assertThat(burst("killed-", "TRUE"))
+                .as("effects at the time of the kill")
+                .isLessThan(2 * keys * each);
         pipeline.startChild(Stage.ENGINE);
         pipeline.startChild(Stage.ROUTER);
         assertOnceInOrderAndInTime("killed-", 2 * keys * each);
     }
 
-    /** So many commands of each key, due at one instant in three seconds. */
+    /** Schedules commands for each key, all due at the same instant in three seconds. */
     private static void scheduleBurst(String prefix, int keys, int each) throws SQLException {
         app.transact(connection -> {
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO " + App.COMMANDS
@@ -122,7 +124,7 @@ class CommandsUnderPressureTest {
 
     private static void assertOnceInOrderAndInTime(String prefix, int rows) throws SQLException {
         String ofBurst = " WHERE ordering_key LIKE '" + prefix + "%'";
-        await("all are done")
+        await("all commands are completed")
                 .atMost(PATIENCE)
                 .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS + ofBurst + " AND status = 'COMPLETED'")
                         == rows);
@@ -131,22 +133,22 @@ class CommandsUnderPressureTest {
         assertThat(app.number("SELECT count(DISTINCT command_id) FROM app.effect WHERE key LIKE '" + prefix + "%'"))
                 .isEqualTo(rows);
         assertThat(burst(prefix, "at < (SELECT run_at FROM " + App.COMMANDS + " WHERE id = command_id)"))
-                .as("effects before their time")
+                .as("effects before run_at")
                 .isZero();
         assertThat(app.number(
                         "SELECT count(*) FROM (SELECT place < lag(place) OVER (PARTITION BY e.key ORDER BY e.seq) AS wrong"
                                 + " FROM app.effect e JOIN " + App.COMMANDS
                                 + " c ON c.id = e.command_id WHERE e.key LIKE '"
                                 + prefix + "%') o WHERE wrong"))
-                .as("effects of a key that are not in the order of places")
+                .as("effects out of order within their key")
                 .isZero();
         assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS + ofBurst))
-                .as("attempts that were used")
+                .as("attempts used")
                 .isZero();
     }
 
     @Test
-    void aHundredDeadLettersOfOneKeyAreReplayedInBulk() throws SQLException {
+    void bulkReplayKeepsOrderOfKey() throws SQLException {
         int letters = 100;
         app.transact(connection -> {
             for (int n = 1; n <= letters; n++) {
@@ -155,7 +157,7 @@ class CommandsUnderPressureTest {
             return letters;
         });
         Selection ofKey = new Selection(Set.of(), Optional.empty(), Optional.empty(), Optional.of("bulk"), 1_000);
-        await("all are dead letters")
+        await("all commands are dead letters")
                 .atMost(PATIENCE)
                 .until(() -> pipeline.deadLetters().list(Topics.COMMANDS, ofKey).size() == letters);
         app.switchOn("bulk");
@@ -167,18 +169,20 @@ class CommandsUnderPressureTest {
                         new Replay.Order(UUID.randomUUID().toString(), "the test", false));
 
         assertThat(report.count(Replay.Outcome.REPLAYED)).isEqualTo(letters);
-        await("all are done").atMost(PATIENCE).until(() -> app.effectsOf("bulk").size() >= letters);
+        await("all commands are completed")
+                .atMost(PATIENCE)
+                .until(() -> app.effectsOf("bulk").size() >= letters);
         assertThat(app.effectsOf("bulk"))
                 .containsExactlyElementsOf(
                         IntStream.rangeClosed(1, letters).boxed().toList());
-        await("no letter is left")
+        await("no dead letter is left")
                 .atMost(PATIENCE)
                 .until(() -> pipeline.deadLetters().list(Topics.COMMANDS, ofKey).isEmpty());
     }
 
-    /** Whoever comes first has it: what was cancelled has no effect, what has an effect was not cancelled, and each has one at most. */
+    /** Either side may win. A completed command has exactly one effect; a cancelled or dead one has none. */
     @Test
-    void cancelAndRequeueRaceWithTheRun() throws Exception {
+    void cancelAndRequeueAreAtomicAgainstRunningCommands() throws Exception {
         int rows = 200;
         List<UUID> ids = app.transact(connection -> {
             List<UUID> some = new ArrayList<>();
@@ -199,7 +203,7 @@ class CommandsUnderPressureTest {
         int cancelled = cancels.get();
         int requeued = requeues.get();
         app.switchOn("raced");
-        await("none is pending")
+        await("no command is pending")
                 .atMost(PATIENCE)
                 .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS
                                 + " WHERE ordering_key LIKE 'raced-%' AND status = 'PENDING'")
@@ -209,37 +213,37 @@ class CommandsUnderPressureTest {
         assertThat(requeued).isPositive();
         assertThat(count("status = 'CANCELLED'")).isEqualTo(cancelled);
         assertThat(count("status = 'CANCELLED' AND EXISTS (SELECT FROM app.effect WHERE command_id = id)"))
-                .as("cancelled ones with an effect")
+                .as("cancelled commands with an effect")
                 .isZero();
         assertThat(count("status = 'COMPLETED' AND (SELECT count(*) FROM app.effect WHERE command_id = id) <> 1"))
-                .as("completed ones without one effect")
+                .as("completed commands without exactly one effect")
                 .isZero();
         assertThat(count("status = 'DEAD' AND EXISTS (SELECT FROM app.effect WHERE command_id = id)"))
-                .as("dead ones with an effect")
+                .as("dead commands with an effect")
                 .isZero();
     }
 
-    /** The old release does not know the new name, and meets its rows as often as the new one does. */
+    /** The old executors have no handler for the new command name, but still receive its rows. */
     @Test
-    void aReleaseIsHalfRolledOut() throws SQLException {
+    void partialRolloutKeepsOrderAndUsesNoAttempts() throws SQLException {
         app.transact(connection -> {
             for (int n = 1; n <= 60; n++) {
                 App.command(connection, NEW, "release-" + n % 6, "{\"n\":" + n + "}");
             }
             return 60;
         });
-        await("the old release holds the name")
+        await("the old release pauses the name")
                 .atMost(PATIENCE)
                 .until(() -> app.number("SELECT count(*) FROM tailrace.pause WHERE name = '" + NEW + "'") == 1);
         try (CommandExecutor newer = executor(Clock.systemUTC(), new EffectHandler(), new Anew())) {
-            await("the new release lets the name go, and the old one holds it again")
+            await("the new release resumes the name and the old one pauses it again")
                     .atMost(PATIENCE)
                     .until(() ->
                             app.number("SELECT max(turn) FROM " + App.COMMANDS + " WHERE command_name = '" + NEW + "'")
                                     >= 3);
             await().atMost(PATIENCE).until(() -> newer.health().isReady());
             executors.forEach(CommandExecutor::close);
-            await("all are done")
+            await("all commands are completed")
                     .atMost(PATIENCE)
                     .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS + " WHERE command_name = '" + NEW
                                     + "' AND status = 'COMPLETED'")
@@ -257,11 +261,11 @@ class CommandsUnderPressureTest {
                             .toList());
         }
         assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS + " WHERE command_name = '" + NEW + "'"))
-                .as("attempts that a missing handler has used")
+                .as("attempts used while the handler was missing")
                 .isZero();
     }
 
-    /** The effect of the other handler, under the name that only the new release knows. */
+    /** Runs {@link EffectHandler} under the name that only the new release handles. */
     private static final class Anew implements CommandHandler {
 
         private final EffectHandler like = new EffectHandler();
@@ -284,7 +288,7 @@ class CommandsUnderPressureTest {
         return executor;
     }
 
-    /** Asks for some of these rows, at random; how many were done. */
+    /** Calls the SQL function on randomly chosen rows and returns the number of successful calls. */
     private static int operate(List<UUID> ids, String function, long seed, int times) {
         Random random = new Random(seed);
         int done = 0;

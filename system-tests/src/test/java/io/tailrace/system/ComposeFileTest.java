@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 
-/** {@code docker-compose.yml} and what it mounts: is it whole, and does it agree with itself? No container is run here. */
+/** Checks that {@code docker-compose.yml} and the files it mounts are complete and consistent. Starts no container. */
 class ComposeFileTest {
 
     private static final List<String> PARTS = List.of("engine", "router", "executor");
@@ -34,21 +34,21 @@ class ComposeFileTest {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[A-Z0-9_]+}");
 
     @Test
-    void everythingOfThePipelineIsThere() throws IOException {
+    void definesAllServices() throws IOException {
         assertThat(services().keySet())
                 .containsExactlyInAnyOrder(
                         "postgres", "kafka", "migrate", "engine", "router", "executor", "prometheus");
     }
 
     @Test
-    void imagesArePinnedAndNamedWithoutAHost() throws IOException {
+    void imagesArePinnedAndNameNoRegistry() throws IOException {
         assertThat(services())
                 .allSatisfy((name, service) ->
                         assertThat(service.path("image").asText()).as(name).matches(PINNED));
     }
 
     @Test
-    void aPartStartsWhenWhatItNeedsIsThere() throws IOException {
+    void servicesWaitForTheirDependencies() throws IOException {
         for (String part : PARTS) {
             JsonNode dependsOn = service(part).get("depends_on");
             assertThat(dependsOn.at("/kafka/condition").asText()).isEqualTo("service_healthy");
@@ -61,7 +61,7 @@ class ComposeFileTest {
     }
 
     @Test
-    void theDatabaseCanBeTailedAndItsDiskIsBounded() throws IOException {
+    void postgresHasLogicalWalWithBoundedRetention() throws IOException {
         Set<String> settings = texts(service("postgres").get("command"));
 
         assertThat(settings).contains("wal_level=logical");
@@ -69,7 +69,7 @@ class ComposeFileTest {
     }
 
     @Test
-    void theRouterKeepsItsNameAndItsState() throws IOException {
+    void routerHasStableInstanceIdAndStateVolume() throws IOException {
         RouterConfig config = read("router").router();
 
         assertThat(config.instanceId()).isEqualTo("router-1");
@@ -80,7 +80,7 @@ class ComposeFileTest {
     }
 
     @Test
-    void everyVolumeAndEveryMountedFileExists() throws IOException {
+    void volumesAndMountedFilesExist() throws IOException {
         JsonNode compose = RepositoryFiles.yaml("docker-compose.yml");
 
         services()
@@ -94,7 +94,7 @@ class ComposeFileTest {
     }
 
     @Test
-    void everyServiceCanReadTheConfigurationWithTheVariablesItHas() throws IOException {
+    void configurationIsValidInEveryServiceEnvironment() throws IOException {
         for (String name : List.of("migrate", "engine", "router", "executor")) {
             JsonNode service = service(name);
             assertThat(texts(service.get("command"))).contains("--config", "/etc/tailrace/tailrace.yml");
@@ -104,7 +104,7 @@ class ComposeFileTest {
     }
 
     @Test
-    void thePasswordIsNotInTheFile() throws IOException {
+    void passwordComesFromEnvironment() throws IOException {
         assertThat(RepositoryFiles.yaml("deploy/tailrace.yml")
                         .at("/source/password")
                         .asText())
@@ -112,12 +112,12 @@ class ComposeFileTest {
     }
 
     @Test
-    void commandsWaitUntilSomebodyBringsHandlers() throws IOException {
+    void commandsWithoutHandlerWait() throws IOException {
         assertThat(read("executor").executor().onMissingHandler()).isEqualTo(MissingHandler.WAIT);
     }
 
     @Test
-    void prometheusAsksEveryPartWhereItListens() throws IOException {
+    void prometheusScrapesEveryPart() throws IOException {
         int port = RepositoryFiles.yaml("deploy/tailrace.yml").at("/http/port").asInt();
 
         Set<String> targets = new TreeSet<>();
@@ -131,7 +131,7 @@ class ComposeFileTest {
         assertThat(Files.readString(RepositoryFiles.path("deploy/ready.sh"))).contains("${1:-" + port + "}");
     }
 
-    /** What a service reads with the variables it has; all problems if it would refuse. */
+    /** Reads the configuration with the service's environment variables. Fails with all problems if it is invalid. */
     private static TailraceConfig read(String service) throws IOException {
         JsonNode environment = service(service).get("environment");
         Map<String, ?> tree = new YAMLMapper()

@@ -24,12 +24,15 @@ import org.apache.kafka.connect.runtime.SourceConnectorConfig;
 import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
 import org.junit.jupiter.api.Test;
 
-/** {@code connect-config/}: are these keys that Debezium and Connect know, with values that they take? No Connect is run here. */
+/**
+ * Validates the keys and values in {@code connect-config/} against the definitions of Debezium and Kafka Connect.
+ * Starts no Connect worker.
+ */
 class ConnectConfigTest {
 
     private static final String TOPIC_DEFAULTS = "topic.creation.default.";
 
-    /** What Debezium describes, and two that it reads without describing them. */
+    /** Debezium's declared fields, plus two that it reads but does not declare. */
     private static final Field.Set DEBEZIUM_FIELDS = PostgresConnectorConfig.ALL_FIELDS.with(
             PostgresConnectorConfig.OFFSET_SLOT_MISMATCH_STRATEGY,
             CommonConnectorConfig.EVENT_CONVERTING_FAILURE_HANDLING_MODE);
@@ -55,7 +58,7 @@ class ConnectConfigTest {
     }
 
     @Test
-    void debeziumTakesEveryValue() throws IOException {
+    void debeziumAcceptsEveryValue() throws IOException {
         List<String> problems = new ArrayList<>();
 
         Configuration.from(connector()).validate(DEBEZIUM_FIELDS).values().stream()
@@ -66,9 +69,9 @@ class ConnectConfigTest {
     }
 
     @Test
-    void connectTakesEveryValue() throws IOException {
+    void connectAcceptsEveryValue() throws IOException {
         Map<String, String> connector = connector();
-        // The REST interface takes it from beside the configuration.
+        // In the REST request the name is outside the "config" object.
         connector.put(SourceConnectorConfig.NAME_CONFIG, "tailrace-capture-shop");
         List<String> problems = new ArrayList<>();
 
@@ -80,7 +83,7 @@ class ConnectConfigTest {
     }
 
     @Test
-    void theCaptureIsTheEnginesButTheSlotAndTheTopicsAreItsOwn() throws IOException {
+    void capturesSameTablesAsEngineWithSeparateSlotAndTopics() throws IOException {
         Map<String, String> connector = connector();
         String database = value(connector, "database.dbname");
         Topics topics = new Topics(SHOP);
@@ -99,18 +102,18 @@ class ConnectConfigTest {
                                         TableNames.DEFAULT.schema(),
                                         TableNames.DEFAULT.outbox(),
                                         TableNames.DEFAULT.internalCommand()));
-        // On the engine's slot it would move the position that the engine must find again; in its topics it would
-        // double every row.
+        // Sharing the slot would advance it past the engine's position. Sharing the topics would duplicate every row.
         assertThat(value(connector, "slot.name")).isNotEqualTo(SHOP.slot(database));
         assertThat(topics.rawEvents()).doesNotStartWith(value(connector, "topic.prefix"));
         assertThat(topics.rawCommands()).doesNotStartWith(value(connector, "topic.prefix"));
     }
 
     @Test
-    void theHeartbeatReachesTheSlot() throws IOException {
+    void heartbeatIsTransactionalAndCaptured() throws IOException {
         Map<String, String> connector = connector();
 
-        // Not transactional, it would leave a restarted task searching until the next row.
+        // With a non-transactional heartbeat, a restarted task would search for its position until the next row
+        // arrives.
         assertThat(value(connector, "heartbeat.action.query"))
                 .contains("pg_logical_emit_message(true, 'tailrace.heartbeat'");
         assertThat(value(connector, "message.prefix.include.list").split(","))
@@ -118,7 +121,7 @@ class ConnectConfigTest {
     }
 
     @Test
-    void theWorkerIsSetUpForExactlyOnceSources() throws IOException {
+    void workerEnablesExactlyOnceSources() throws IOException {
         Map<String, String> properties = RepositoryFiles.properties("connect-config/worker.properties");
 
         DistributedConfig worker = new DistributedConfig(properties);

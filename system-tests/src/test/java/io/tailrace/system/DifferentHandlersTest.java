@@ -14,14 +14,14 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Executors with different handlers share the commands of one source. */
+/** Tests executors that have different handlers and share the commands of one source. */
 @RealParts
 class DifferentHandlersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void eachCommandReachesItsHandlerInTheOrderOfItsKey(Stack stack) throws Exception {
+    void eachCommandReachesItsHandlerInKeyOrder(Stack stack) throws Exception {
         App app = App.on(stack);
         List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");
         List<String> keys = List.of("a", "b");

@@ -65,7 +65,7 @@ class DocumentsTest {
     };
 
     @Test
-    void everyLinkLeadsSomewhere() throws IOException {
+    void linkTargetsExist() throws IOException {
         for (Path document : documents()) {
             for (MatchResult link : matches(LINK, document)) {
                 assertTarget(
@@ -75,7 +75,7 @@ class DocumentsTest {
     }
 
     @Test
-    void everyPieceOfConfigurationIsAccepted() throws IOException {
+    void yamlSamplesAreValidConfiguration() throws IOException {
         for (Path document : documents()) {
             for (MatchResult block : matches(YAML, document)) {
                 Map<String, Object> tree = new HashMap<>(Map.of(
@@ -96,7 +96,7 @@ class DocumentsTest {
     }
 
     @Test
-    void everySampleCompiles(@TempDir Path directory) throws IOException {
+    void javaSamplesCompile(@TempDir Path directory) throws IOException {
         int samples = 0;
         for (Path document : documents()) {
             for (MatchResult block : matches(JAVA, document)) {
@@ -136,7 +136,7 @@ class DocumentsTest {
     }
 
     @Test
-    void theManualStaysShort() throws IOException {
+    void manualStaysWithinWordLimits() throws IOException {
         long total = words(RepositoryFiles.path("README.md"));
         assertThat(total).as("words of the README").isLessThan(600);
         for (Path page : files("docs", ".*\\.md")) {
@@ -162,7 +162,7 @@ class DocumentsTest {
     }
 
     @Test
-    void everyReasonOfADeadLetterIsExplained() throws IOException {
+    void everyDeadLetterReasonIsDocumented() throws IOException {
         String page = Files.readString(RepositoryFiles.path("docs/run/dead-letters.md"));
 
         assertThat(Arrays.stream(Reason.values()).map(Reason::text))
@@ -189,7 +189,7 @@ class DocumentsTest {
                 .count();
     }
 
-    /** What the compiler has against a sample: a class, or statements that are given a data source. */
+    /** Compiles a sample and returns the errors. A sample is a class, or statements that may use {@code dataSource}. */
     private static List<String> errors(String sample, Path directory) throws IOException {
         Matcher named = Pattern.compile("class (\\w+)").matcher(sample);
         String name = named.find() ? named.group(1) : "Sample";

@@ -12,22 +12,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a row into the test's own table and then does what the payload says: the handler of every test, in this JVM and in children,
- * found by ServiceLoader. What may go wrong goes wrong after the write, so that a write that is not taken back is seen.
+ * A test command handler that inserts a row into {@code app.effect}, then sleeps, fails or succeeds as the payload
+ * specifies.
+ *
+ * <p>Failures happen after the insert, so that a missing rollback is visible. ServiceLoader finds the handler in this
+ * JVM and in child JVMs.
  */
 public final class EffectHandler implements CommandHandler {
 
     static final String NAME = "shop.work";
 
     /**
-     * What a command asks for.
+     * The command payload.
      *
-     * @param n number within its key
-     * @param sleepMs the run takes at least so long
-     * @param fail so many first attempts throw
-     * @param unless throws until this switch is on
-     * @param rejectUnless answers that it may never be tried again, unless this switch is on
-     * @param lock waits for this advisory lock of the database
+     * @param n sequence number within the key
+     * @param sleepMs minimum duration of the run
+     * @param fail number of initial attempts that throw
+     * @param unless the handler throws until this switch is on
+     * @param rejectUnless the handler rejects the command until this switch is on
+     * @param lock the handler waits for this advisory lock
      */
     record Job(
             Integer n,
@@ -61,7 +64,7 @@ public final class EffectHandler implements CommandHandler {
             call(connection, "SELECT pg_advisory_xact_lock(" + job.lock() + ")");
         }
         if (command.attempt() <= job.fail()) {
-            throw new IllegalStateException("attempt " + command.attempt() + " fails as it was told");
+            throw new IllegalStateException("attempt " + command.attempt() + " fails as the payload requests");
         }
         if (job.unless() != null && !isOn(connection, job.unless())) {
             throw new IllegalStateException("switch " + job.unless() + " is off");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** P6: a handler's effects in the database happen once, and the completion of the command is stamped in the same transaction. */
+/** Tests that a handler's database writes commit exactly once, in the transaction that completes the command. */
 @RealParts
 class EffectsOnceTest {
 
@@ -43,8 +43,8 @@ class EffectsOnceTest {
 
     @Test
     @Tag("ci")
-    void throughKillsOfTheExecutor() throws SQLException {
-        // Each takes a while, so that every kill meets some that run; some fail first, after they have written.
+    void effectsCommitOnceDespiteExecutorKills() throws SQLException {
+        // The commands are slow, so that every kill interrupts some. A few fail after their write.
         int commands = app.transact(connection -> {
             for (int n = 0; n < ROUNDS; n++) {
                 for (int key = 0; key < KEYS; key++) {
@@ -66,7 +66,7 @@ class EffectsOnceTest {
             child.kill();
         }
         pipeline.startChild(Stage.EXECUTOR);
-        await("all are done")
+        await("all commands are completed")
                 .atMost(PATIENCE)
                 .until(() ->
                         app.number("SELECT count(*) FROM " + App.COMMANDS + " WHERE status = 'COMPLETED'") == commands);
@@ -78,13 +78,12 @@ class EffectsOnceTest {
         }
         assertStampedWithTheirEffects(commands);
         assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS))
-                .as(
-                        "only what failed has used attempts, not what was killed, but for a suspect that ran at a further kill")
+                .as("only failures use attempts, except for a crash suspect that is killed again")
                 .isBetween(2L * ROUNDS / 5, 2L * ROUNDS / 5 + KILLS - 1);
     }
 
     @Test
-    void aHandlerThatThrowsLeavesNothingBehind() throws SQLException {
+    void writesOfThrowingHandlerAreRolledBack() throws SQLException {
         pipeline.start(Stage.EXECUTOR);
         UUID failing = app.command("throws", "{\"n\":1,\"unless\":\"mended\"}");
         await().atMost(PATIENCE)
@@ -101,8 +100,8 @@ class EffectsOnceTest {
     }
 
     /**
-     * The last transaction that wrote a command's row is the one that wrote its effect: its own id is on the row, or, while the savepoint
-     * before the handler stands, that of the part of it that also wrote the effect.
+     * Asserts that each command was completed by the transaction that wrote its effect. The command's xmin is either
+     * the top-level transaction or, if the handler's savepoint was still open, the effect's subtransaction.
      */
     private void assertStampedWithTheirEffects(int commands) throws SQLException {
         assertThat(

@@ -14,14 +14,14 @@ class EnginePackagesTest {
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("io.tailrace.engine", "io.tailrace.postgres");
 
-    /** Each package is a slice, also the root package of a module. */
+    /** Each package is a slice, including a module's root package. */
     @Test
     void packagesHaveNoCycles() {
         slices().matching("io.tailrace.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
-    void metricsReturnNothingToDecideBy() {
+    void metricsMethodsReturnVoid() {
         methods()
                 .that()
                 .areDeclaredInClassesThat()

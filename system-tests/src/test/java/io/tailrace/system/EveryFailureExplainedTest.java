@@ -41,7 +41,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** P7: nothing is parked without a reason, a trail and a way back; a replay can be tried dry, goes on after a kill, delivers once. */
+/**
+ * Tests that every dead letter records its reason and origin and can be replayed. A replay supports dry runs, resumes
+ * after a kill and delivers once.
+ */
 @RealParts
 class EveryFailureExplainedTest {
 
@@ -75,7 +78,7 @@ class EveryFailureExplainedTest {
     }
 
     @Test
-    void eachHasAReasonAndATrail() throws SQLException {
+    void everyDeadLetterHasReasonAndDiagnosticHeaders() throws SQLException {
         Map<UUID, String> expected = new HashMap<>();
         expected.put(app.event("void.thing", "a", 1), "no-route");
         expected.put(app.event("not a name", "b", 2), "name-invalid");
@@ -97,25 +100,27 @@ class EveryFailureExplainedTest {
 
         letters.forEach((id, letter) -> assertExplained(letter, String.valueOf(expected.get(id))));
         for (UUID id : commands.keySet()) {
-            assertThat(app.row(id, "status")).as("the row knows it too").isEqualTo("DEAD");
+            assertThat(app.row(id, "status")).as("status of the command row").isEqualTo("DEAD");
             assertThat(app.row(id, "reason")).isEqualTo(commands.get(id));
         }
     }
 
     private static void assertExplained(DeadLetter letter, String reason) {
         assertThat(letter.reason()).as("%s", letter).isEqualTo(reason);
-        assertThat(letter.errorMessage()).as("%s: says what is wrong", letter).isNotBlank();
-        assertThat(letter.failedAt()).as("%s: when", letter).isPresent();
-        assertThat(letter.firstFailedAt()).as("%s: since when", letter).isPresent();
-        assertThat(letter.source()).as("%s: whose", letter).isNotBlank();
-        assertThat(letter.headers().text("tailrace-seq"))
-                .as("%s: its place", letter)
+        assertThat(letter.errorMessage()).as("%s: error message", letter).isNotBlank();
+        assertThat(letter.failedAt()).as("%s: time of last failure", letter).isPresent();
+        assertThat(letter.firstFailedAt())
+                .as("%s: time of first failure", letter)
                 .isPresent();
-        // Of the events two can be read so far that their route is known.
+        assertThat(letter.source()).as("%s: source", letter).isNotBlank();
+        assertThat(letter.headers().text("tailrace-seq"))
+                .as("%s: sequence number", letter)
+                .isPresent();
+        // Only two of the events are decoded far enough to find their route.
         boolean hasDestination = letter.x().equals("commands")
                 || Set.of("too-large", "malformed").contains(reason);
         assertThat(letter.headers().text("tailrace-destination").isPresent())
-                .as("%s: where to", letter)
+                .as("%s: destination", letter)
                 .isEqualTo(hasDestination);
         for (String trail : List.of("stage", "origin-topic", "origin-partition", "origin-offset", "payload")) {
             assertThat(letter.headers().text("tailrace-" + trail))
@@ -171,7 +176,7 @@ class EveryFailureExplainedTest {
     }
 
     @Test
-    void aDryRunWritesNothing() throws SQLException, ExecutionException, InterruptedException {
+    void dryRunWritesNothing() throws SQLException, ExecutionException, InterruptedException {
         awaitDead("events", app.events("void.thing", "dry", 0, 5));
         UUID command = app.command("dry", "{\"n\":1,\"rejectUnless\":\"never\"}");
         awaitDead("commands", List.of(command));
@@ -183,7 +188,9 @@ class EveryFailureExplainedTest {
 
         try (ChildJvm dry = pipeline.cli("dlq", "replay", "--key", "dry", "--dry-run", "-o", "json")) {
             assertThat(dry.awaitExit(PATIENCE)).isZero();
-            assertThat(dry.output()).as("names each row").anyMatch(line -> line.contains(command.toString()));
+            assertThat(dry.output())
+                    .as("the output lists each row")
+                    .anyMatch(line -> line.contains(command.toString()));
         }
 
         assertThat(ends()).isEqualTo(ends);
@@ -192,7 +199,7 @@ class EveryFailureExplainedTest {
 
     @Test
     @Tag("ci")
-    void aReplayThatWasKilledGoesOnAndDeliversEachOnce() throws SQLException {
+    void killedReplayResumesAndDeliversOnce() throws SQLException {
         manyDead("killed");
         try (ChildJvm first = pipeline.cli("dlq", "replay", "--of", "events", "--name", "killed.*")) {
             stack.reader()
@@ -214,7 +221,7 @@ class EveryFailureExplainedTest {
 
     @Test
     @Tag("ci")
-    void twoOperatorsAtOnceDeliverEachOnce() throws Exception {
+    void concurrentReplaysDeliverOnce() throws Exception {
         manyDead("twice");
         UUID command = app.command("twice", "{\"n\":1,\"rejectUnless\":\"twice\"}");
         awaitDead("commands", List.of(command));
@@ -229,7 +236,7 @@ class EveryFailureExplainedTest {
         long[] one = operators.get(0).get();
         long[] other = operators.get(1).get();
 
-        // One may have been fenced by the other in the middle, and then the other did the rest.
+        // One replay may fence the other midway and then finish the remaining rows.
         assertThat(one[0] + other[0]).isEqualTo(MANY);
         assertThat(one[1] + other[1]).isEqualTo(1);
         assertEachDeliveredOnceInOrder("twice");
@@ -238,7 +245,7 @@ class EveryFailureExplainedTest {
     }
 
     @Test
-    void commandsComeBackByTheSameVerb() throws SQLException {
+    void dlqReplayRunsDeadCommands() throws SQLException {
         String payload = "{\"n\":1,\"unless\":\"mended\"}";
         List<UUID> dead = List.of(app.command("same-verb", payload), app.command(null, payload));
         awaitDead("commands", dead);
@@ -252,7 +259,7 @@ class EveryFailureExplainedTest {
 
         for (UUID command : dead) {
             await().atMost(PATIENCE).until(() -> app.row(command, "status").equals("COMPLETED"));
-            await("its dead letter is gone")
+            await("the dead letter is removed")
                     .atMost(PATIENCE)
                     .until(() -> pipeline.deadLetters()
                             .find("commands", command.toString())
@@ -264,14 +271,14 @@ class EveryFailureExplainedTest {
     }
 
     @Test
-    void whatFailsAnewIsParkedAnewWithItsWholeTrail() throws SQLException {
+    void failedReplayKeepsFailureHistory() throws SQLException {
         UUID event = app.event("void.thing", "anew", 1);
         DeadLetter first =
                 Objects.requireNonNull(awaitDead("events", List.of(event)).get(event));
 
         assertThat(replay("events", Selection.ofRows(Set.of(event.toString())), "the test"))
                 .isEqualTo(1);
-        DeadLetter anew = await("parked anew")
+        DeadLetter anew = await("a second dead letter")
                 .atMost(PATIENCE)
                 .until(
                         () -> pipeline.deadLetters().find("events", event.toString()),
@@ -280,11 +287,11 @@ class EveryFailureExplainedTest {
 
         assertThat(anew.firstFailedAt()).isEqualTo(first.firstFailedAt());
         assertThat(anew.place()).isEqualTo(first.place());
-        assertThat(anew.attempts()).as("a new budget, used up").isEqualTo(first.attempts());
+        assertThat(anew.attempts()).as("attempts are reset and used up again").isEqualTo(first.attempts());
         assertThat(anew.headers().text("tailrace-replay-by")).contains("the test");
     }
 
-    /** Events of which nobody knew the way, parked; from now on the router knows it. */
+    /** Creates dead letters from events without a route, then restarts the router with that route. */
     private static void manyDead(String context) throws SQLException {
         List<UUID> dead = app.transact(connection -> {
             List<UUID> ids = new ArrayList<>();
@@ -302,7 +309,7 @@ class EveryFailureExplainedTest {
     private static void assertEachDeliveredOnceInOrder(String context) throws SQLException {
         try (Witness routed = Witness.of(stack, pipeline.destination(context))) {
             routed.awaitCount(MANY);
-            // Whatever would be delivered again comes before these.
+            // Any duplicate would arrive before these marker events.
             List<UUID> last = new ArrayList<>();
             for (int key = 0; key < KEYS; key++) {
                 last.add(app.event(context + ".last", context + key, MANY + key));
@@ -331,7 +338,6 @@ class EveryFailureExplainedTest {
                 .count(Replay.Outcome.REPLAYED);
     }
 
-    /** Waits until all these rows are parked. */
     private static Map<UUID, DeadLetter> awaitDead(String x, Collection<UUID> rows) {
         Selection selection = Selection.ofRows(rows.stream().map(UUID::toString).collect(Collectors.toSet()));
         return await(rows.size() + " dead letters of " + x)
@@ -341,7 +347,7 @@ class EveryFailureExplainedTest {
                 .collect(Collectors.toMap(letter -> UUID.fromString(letter.rowId()), letter -> letter));
     }
 
-    /** Ends of all topics but that of the positions, in which the engine's heart beats. */
+    /** Returns the end offsets of all topics except the positions topic, which grows with each heartbeat. */
     private static Map<TopicPartition, Long> ends() throws ExecutionException, InterruptedException {
         try (Admin admin = stack.admin()) {
             Map<TopicPartition, OffsetSpec> all = new HashMap<>();

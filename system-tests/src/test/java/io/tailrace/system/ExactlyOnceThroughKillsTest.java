@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** P2: readers see each committed row once and in the order of its key, whatever is killed, and when. */
+/**
+ * Tests that consumers see each committed row once and in key order while the engine or the router is repeatedly
+ * killed.
+ */
 @RealParts
 class ExactlyOnceThroughKillsTest {
 
@@ -51,13 +54,13 @@ class ExactlyOnceThroughKillsTest {
     }
 
     @Test
-    void throughKillsOfTheEngine() throws SQLException {
+    void deliversOnceDespiteEngineKills() throws SQLException {
         pipeline.start(Stage.ROUTER);
         killInTheMidst(Stage.ENGINE);
     }
 
     @Test
-    void throughKillsOfTheRouter() throws SQLException {
+    void deliversOnceDespiteRouterKills() throws SQLException {
         pipeline.start(Stage.ENGINE);
         killInTheMidst(Stage.ROUTER);
     }
@@ -66,14 +69,14 @@ class ExactlyOnceThroughKillsTest {
         Child child = pipeline.startChild(stage);
         child.awaitReady();
         writers.start();
-        // In full flow.
+        // Kill under steady load.
         awaitMore(ROWS_BETWEEN_KILLS);
         child.kill();
-        // While it takes over what the one before left open.
+        // Kill during start-up, while the part recovers its predecessor's open work.
         child = pipeline.startChild(stage);
         child.awaitStarted();
         child.kill();
-        // At the first sign of life, while it catches up.
+        // Kill after the first delivery, while the part catches up.
         child = pipeline.startChild(stage);
         awaitMore(1);
         child.kill();
@@ -87,7 +90,7 @@ class ExactlyOnceThroughKillsTest {
 
     private void assertEachOnceAndInOrder(int committed) throws SQLException {
         await("all " + committed + " rows, seed " + SEED).atMost(PATIENCE).until(() -> routed.count() >= committed);
-        // A row that is delivered once too often comes before these, which go through every partition.
+        // These marker events cover every partition, so any duplicate arrives before them.
         List<UUID> last = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             last.add(app.event("shop.last", "last-" + i, 0));

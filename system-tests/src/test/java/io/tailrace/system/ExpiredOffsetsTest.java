@@ -13,7 +13,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Router and executor are killed and stay away until Kafka has deleted their offsets. */
+/** Tests restarting a killed router and executor after Kafka has deleted their consumer group offsets. */
 @RealParts
 @Tag("long")
 class ExpiredOffsetsTest {
@@ -21,7 +21,7 @@ class ExpiredOffsetsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
     @Test
-    void killedPartsGoOnWithoutLossOrDuplicates(Stack stack) throws Exception {
+    void killedPartsResumeWithoutLossOrDuplicates(Stack stack) throws Exception {
         App app = App.on(stack);
         try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.session(Duration.ofSeconds(6)))
                         .start(Stage.ENGINE);
@@ -36,7 +36,7 @@ class ExpiredOffsetsTest {
                     namespace.routerApplicationId(),
                     namespace.executorGroup(
                             Topics.COMMANDS, pipeline.config().source().name()))) {
-                // Kafka refuses until the sessions have ended.
+                // Kafka refuses to delete a group until its sessions have expired.
                 await().atMost(PATIENCE)
                         .ignoreExceptions()
                         .untilAsserted(() ->

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Commands of a name that is paused wait through a restart, and run in order once it is resumed, without having used an attempt. */
+/**
+ * Tests that paused commands keep waiting across an executor restart, and run in order after the resume without using
+ * an attempt.
+ */
 @RealParts
 class HeldNamesTest {
 
@@ -22,12 +25,12 @@ class HeldNamesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     @Test
-    void aPausedNameWaitsAndThenRunsInOrder(Stack stack) throws SQLException {
+    void pausedCommandsRunInOrderAfterResume(Stack stack) throws SQLException {
         App app = App.on(stack);
         try (Pipeline pipeline = Pipeline.running(stack, settings -> settings)) {
             Pauses pauses = new Pauses(pipeline.config().source());
             pauses.pause(EffectHandler.NAME, "ops", "stocktaking");
-            // From here on every executor knows it.
+            // The restart ensures that the executor has loaded the pause.
             pipeline.stop(Stage.EXECUTOR).start(Stage.EXECUTOR);
             List<UUID> all = new ArrayList<>();
             for (int n = 0; n < ROUNDS; n++) {

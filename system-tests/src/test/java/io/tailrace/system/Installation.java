@@ -30,8 +30,9 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * An installation that can be put into a file and opened again: the broker's data directory, the router's state directory, the schema as
- * the release that made it prints it, and the rows as JSON. Not thread-safe.
+ * A test installation whose stored state can be saved to an archive and restored. The archive holds the broker's data
+ * directory, the router's state directory, the schema script of the recording release and the rows as JSON. Not
+ * thread-safe.
  */
 final class Installation implements AutoCloseable {
 
@@ -40,7 +41,7 @@ final class Installation implements AutoCloseable {
     private static final Path SCHEMA = Path.of("schema.sql");
     private static final Path ROWS = Path.of("rows");
     private static final String BROKER = "kafka";
-    /** Rows of the other tables are made by the schema's script. */
+    /** Tables to save. The schema script fills the others. */
     private static final List<String> TABLES = List.of(
             "app.effect",
             "app.switch",
@@ -56,7 +57,7 @@ final class Installation implements AutoCloseable {
     private Installation(Stack stack, Path directory) {
         this.stack = stack;
         this.directory = directory;
-        // Years after the recording nothing is too old: no log, no offset.
+        // Keeps records and offsets from expiring, however old the archive is.
         this.broker = EmbeddedBroker.builder()
                 .dataDirectory(directory.resolve(BROKER))
                 .setting(
@@ -67,12 +68,11 @@ final class Installation implements AutoCloseable {
                 .start();
     }
 
-    /** A new one. */
     static Installation make(Stack stack, Path directory) {
         return new Installation(stack, directory);
     }
 
-    /** One from a file, its rows in the test's own database. */
+    /** Restores an archive, loading its rows into the test's database. */
     static Installation open(InputStream file, Stack stack, Path directory) throws IOException, SQLException {
         unpack(file, directory);
         try (Connection connection = stack.connect();
@@ -91,7 +91,7 @@ final class Installation implements AutoCloseable {
         return new Installation(stack, directory);
     }
 
-    /** With every kind of wait that a row may be in lasting until the test ends it. */
+    /** Returns settings under which every waiting row keeps waiting until the test intervenes. */
     UnaryOperator<Settings> settings() {
         return settings -> settings.with("namespace", NAME)
                 .with("source.name", NAME)
@@ -111,7 +111,7 @@ final class Installation implements AutoCloseable {
         return broker.bootstrapServers();
     }
 
-    /** Writes all of it into a file; the parts have to be stopped. */
+    /** Writes the archive. All parts must be stopped first. */
     void save(TailraceConfig config, Path file) throws IOException, SQLException {
         broker.stop();
         Files.writeString(
@@ -136,7 +136,7 @@ final class Installation implements AutoCloseable {
         broker.close();
     }
 
-    /** Entries are compressed together: there are hundreds of small ones that are much alike. */
+    /** Gzips an uncompressed zip, because hundreds of small, similar files compress better together. */
     private static void pack(Path directory, Path file) throws IOException {
         Files.createDirectories(file.getParent());
         try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);

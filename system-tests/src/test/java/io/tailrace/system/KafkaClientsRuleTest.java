@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Kafka clients are made in one place, so that none misses a setting that a guarantee rests on. */
+/** Checks that Kafka clients are created in one class, so that none lacks a setting that the guarantees depend on. */
 class KafkaClientsRuleTest {
 
     private static final JavaClasses PRODUCT = new ClassFileImporter()
@@ -20,7 +20,7 @@ class KafkaClientsRuleTest {
             .importPackages("io.tailrace");
 
     @Test
-    void onlyClientsMakesProducersConsumersAndAdmins() {
+    void kafkaClientsAreCreatedInOneClass() {
         onlyIn(
                 "io.tailrace.broker.Clients",
                 Set.of(
@@ -33,7 +33,7 @@ class KafkaClientsRuleTest {
     }
 
     @Test
-    void onlyTheRunningTopologyMakesKafkaStreams() {
+    void kafkaStreamsIsCreatedInOneClass() {
         onlyIn("io.tailrace.router.topology.RunningTopology", Set.of("KafkaStreams"));
     }
 
@@ -43,7 +43,7 @@ class KafkaClientsRuleTest {
                 .haveNameNotMatching(maker + "(\\$.*)?")
                 .should()
                 .accessTargetWhere(describe(
-                        "it makes one of " + types,
+                        "the target creates one of " + types,
                         (JavaAccess<?> access) ->
                                 access.getTargetOwner().getPackageName().startsWith("org.apache.kafka")
                                         && types.contains(

@@ -4,12 +4,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.utils.Utils;
 
-/** Ordering keys by where they lead. */
+/** Finds ordering keys that hash to the same Kafka partition. */
 final class Keys {
 
     private Keys() {}
 
-    /** Another key of the same partition, so that one router task meets both in the order of their commits. */
+    /** Returns another key of the same partition, so that one router task reads both in commit order. */
     static String inPartitionOf(String key, int partitions) {
         return IntStream.range(0, 1000)
                 .mapToObj(i -> "neighbour-" + i)
@@ -18,7 +18,7 @@ final class Keys {
                 .orElseThrow();
     }
 
-    /** As every Kafka client in every language places it. */
+    /** Computes the partition as Kafka's default partitioner does. */
     private static int partition(String key, int partitions) {
         return Utils.toPositive(Utils.murmur2(key.getBytes(StandardCharsets.UTF_8))) % partitions;
     }

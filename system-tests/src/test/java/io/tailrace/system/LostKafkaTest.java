@@ -25,7 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Kafka has lost everything, and the gap is accepted: what the table of the commands knows is brought back from there. */
+/**
+ * Tests that commands are recovered from their table after Kafka has lost all topics and the operator has accepted the
+ * gap.
+ */
 @RealParts
 class LostKafkaTest {
 
@@ -51,7 +54,7 @@ class LostKafkaTest {
 
     @Test
     @Tag("ci")
-    void commandsThatOnlyTheirTableKnowsRunOnceAndInOrder() throws Exception {
+    void recoveredCommandsRunOnceAndInOrder() throws Exception {
         UUID done = app.command("done", "{\"n\":1}");
         UUID waits = app.command("hot", "{\"n\":1,\"unless\":\"mended\"}");
         await().atMost(PATIENCE).until(() -> app.row(waits, "attempts").equals("1"));
@@ -69,7 +72,7 @@ class LostKafkaTest {
         for (Stage stage : Stage.values()) {
             pipeline.stop(stage);
         }
-        // The letter of the dead one might never have been written; and all of them are due.
+        // Pretend that the dead letter was never written, and make all pending commands due.
         stack.execute(
                 "UPDATE tailrace.internal_command SET announced_at = NULL WHERE status = 'DEAD'",
                 "UPDATE tailrace.internal_command SET run_at = now(), not_before = CASE WHEN not_before IS NOT NULL THEN now() END"

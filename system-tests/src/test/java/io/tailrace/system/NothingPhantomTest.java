@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** P1: a rolled-back transaction or savepoint emits nothing; a committed one emits every row. */
+/** Tests that every committed row is delivered, and no row of a rolled-back transaction or savepoint. */
 @RealParts
 class NothingPhantomTest {
 
@@ -44,7 +44,7 @@ class NothingPhantomTest {
     }
 
     @Test
-    void whatIsInTheTablesIsInTheTopicsAndNothingElse() throws SQLException {
+    void deliversExactlyTheCommittedRows() throws SQLException {
         Set<String> takenBack = new HashSet<>();
         for (int i = 0; i < TRANSACTIONS; i++) {
             try (Connection connection = stack.connect()) {
@@ -52,7 +52,7 @@ class NothingPhantomTest {
                 write(connection, i, takenBack);
             }
         }
-        // The last row of all: what was written before it has been read when this one arrives.
+        // When this marker event arrives, all earlier rows have been captured.
         UUID last = app.event("shop.last", "key-0", TRANSACTIONS);
 
         long events = app.number("SELECT count(*) FROM " + App.EVENTS);
@@ -71,7 +71,7 @@ class NothingPhantomTest {
                     .compare(app.effects(), App.Effect::commandId)
                     .assertClean();
         }
-        // Also not on the way, where a reader of destinations does not look.
+        // Rolled-back rows must not appear in the internal topics either.
         String[] everywhere = {
             pipeline.topics().rawEvents(),
             pipeline.topics().rawCommands(),
@@ -83,7 +83,10 @@ class NothingPhantomTest {
                 .doesNotContainAnyElementsOf(takenBack);
     }
 
-    /** One in four is rolled back, one in three takes a part back to a savepoint, half of these go on after it. */
+    /**
+     * Writes one transaction. One in four is rolled back. One in three rolls back to a savepoint, and half of those
+     * write more afterwards.
+     */
     private static void write(Connection connection, int i, Set<String> takenBack) throws SQLException {
         String key = "key-" + i % 5;
         Set<String> all = new HashSet<>();

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** P4: a failing key waits, every other key flows on. What is poisoned here waits for an hour: who waited with it would not be seen. */
+/**
+ * Tests that a failing or slow key does not delay other keys. The retry delay is one hour, so a wrongly blocked row
+ * makes the test time out.
+ */
 @RealParts
 class OthersFlowTest {
 
@@ -51,7 +54,7 @@ class OthersFlowTest {
     }
 
     @Test
-    void eventsOfOtherKeysFlowPastOneWithoutARoute() throws SQLException {
+    void unroutableEventDoesNotBlockOtherKeys() throws SQLException {
         UUID poison = app.event("void.thing", "poisoned", 0);
         List<UUID> followers = app.events("shop.placed", "poisoned", 1, 3);
         List<UUID> others = new ArrayList<>();
@@ -66,7 +69,7 @@ class OthersFlowTest {
 
         assertThat(routed.of("poisoned")).isEmpty();
         assertThat(stack.reader().read(pipeline.topics().retry("events")))
-                .as("the head is shown to wait, and nobody else")
+                .as("only the head is in the retry topic")
                 .extracting(each -> TopicReader.header(each, "ce_id"))
                 .containsExactly(poison.toString());
         assertThat(stack.reader().read(pipeline.topics().deadLetters("events"))).isEmpty();
@@ -74,12 +77,12 @@ class OthersFlowTest {
     }
 
     @Test
-    void commandsOfOtherKeysRunPastOneThatFails() throws SQLException {
+    void failingCommandDoesNotBlockOtherKeys() throws SQLException {
         UUID poison = app.command("poisoned", "{\"n\":0,\"unless\":\"never\"}");
         UUID follower = app.command("poisoned", "{\"n\":1}");
         runOthers();
 
-        // The follower may still be on its way to find that it stands behind; it cannot run.
+        // The follower may not be stamped as blocked yet, but it cannot run either way.
         await().atMost(PATIENCE)
                 .until(() -> app.number("SELECT attempts FROM " + App.COMMANDS + " WHERE id = '" + poison + "'") == 1);
         assertThat(app.row(poison, "status")).isEqualTo("PENDING");
@@ -88,13 +91,13 @@ class OthersFlowTest {
     }
 
     @Test
-    void commandsOfOtherKeysRunPastOneThatTakesLong() throws SQLException {
+    void slowCommandDoesNotBlockOtherKeys() throws SQLException {
         try (Connection holder = stack.connect();
                 Statement lock = holder.createStatement()) {
             lock.execute("SELECT pg_advisory_lock(7)");
             UUID slow = app.command("slow", "{\"n\":0,\"lock\":7}");
             UUID follower = app.command("slow", "{\"n\":1}");
-            await("its handler runs")
+            await("the slow handler is running")
                     .atMost(PATIENCE)
                     .until(() -> app.number("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
                             > 0);
@@ -121,7 +124,7 @@ class OthersFlowTest {
                 return ids;
             }));
         }
-        await("the others")
+        await("the commands of other keys are completed")
                 .atMost(PATIENCE)
                 .until(() -> app.effects().stream()
                         .map(App.Effect::commandId)

@@ -17,13 +17,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** P5: while a server is away no row uses an attempt and none is parked; when it is back all go on by themselves. */
+/**
+ * Tests that a Kafka or PostgreSQL outage uses no attempts and creates no dead letters, and that processing resumes
+ * automatically.
+ */
 @RealParts
 class OutageIsNoFailureTest {
 
     private static final int ROWS = 40;
 
-    /** Three attempts with waits of a tenth and two tenths: what counts an outage as a failure is through with its rows by then. */
+    /** Total delay between three attempts. If an outage counted as a failure, rows would be dead after this time. */
     private static final Duration RETRY_BUDGET = Duration.ofMillis(100 + 200);
 
     private static final Duration OUTAGE = RETRY_BUDGET.multipliedBy(10);
@@ -58,7 +61,7 @@ class OutageIsNoFailureTest {
     }
 
     @Test
-    void theBrokerIsAway() throws SQLException {
+    void brokerOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         stack.kafka().stop();
         write("during", 0);
@@ -69,15 +72,15 @@ class OutageIsNoFailureTest {
     }
 
     @Test
-    void theDatabaseIsAway() throws SQLException {
+    void databaseOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
-        // Due while it is away: with the router, which can tell, and the executor, which cannot look.
+        // These fall due during the outage: the router dispatches them, but the executor cannot claim them.
         write("ahead", 1_500);
         try (Connection holder = stack.connect();
                 Statement lock = holder.createStatement()) {
             lock.execute("SELECT pg_advisory_lock(7)");
             app.command("in-the-midst", "{\"n\":0,\"lock\":7}");
-            await("a handler that runs when it goes")
+            await("a handler is running")
                     .atMost(PATIENCE)
                     .until(() -> app.number("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
                             > 0);
@@ -100,7 +103,7 @@ class OutageIsNoFailureTest {
         }));
     }
 
-    /** Longer than all attempts together, several times; what has begun to wait by then is for each part to say. */
+    /** Lets the outage last several times as long as all retries together. */
     private static void awaitEndOfOutage() {
         await("the outage to be long enough")
                 .pollDelay(OUTAGE)
@@ -110,7 +113,7 @@ class OutageIsNoFailureTest {
 
     private void assertAllDeliveredAndNothingUsed() throws SQLException {
         routed.awaitRows(events);
-        await("all commands are done")
+        await("all commands are completed")
                 .atMost(PATIENCE)
                 .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS + " WHERE status <> 'COMPLETED'") == 0);
         assertThat(app.effects()).hasSize((int) app.number("SELECT count(*) FROM " + App.COMMANDS));
@@ -121,7 +124,7 @@ class OutageIsNoFailureTest {
                                 pipeline.topics().deadLetters("events"),
                                 pipeline.topics().deadLetters("commands")))
                 .isEmpty();
-        // A broker that comes back has its leaders a moment later: until then rows wait for their destination.
+        // A restarted broker needs a moment to elect leaders. Until then events may wait in the retry topic.
         assertThat(stack.reader().read(pipeline.topics().retry("events")))
                 .as("no event has used an attempt")
                 .allSatisfy(record -> assertThat(TopicReader.header(record, "tailrace-attempt"))

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Commands that fell due while engine and router were away run in the order of their run_at. */
+/** Tests that commands that fell due while engine and router were stopped run in {@code run_at} order. */
 @RealParts
 @Tag("long")
 class OverdueOrderTest {
@@ -19,7 +19,7 @@ class OverdueOrderTest {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
     @Test
-    void commandsRunInTheOrderInWhichTheyFellDue(Stack stack) throws Exception {
+    void overdueCommandsRunInRunAtOrder(Stack stack) throws Exception {
         App app = App.on(stack);
         try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.route("shop.*"))) {
             pipeline.start(Stage.ENGINE).stop(Stage.ENGINE);

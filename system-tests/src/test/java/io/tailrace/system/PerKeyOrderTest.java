@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** P3: rows of one key are delivered in the order of their commits, also through retry, dead letter and replay. */
+/** Tests that the rows of a key are delivered in commit order across retries, dead letters and replays. */
 @RealParts
 class PerKeyOrderTest {
 
@@ -47,10 +47,10 @@ class PerKeyOrderTest {
     }
 
     @Test
-    void followersOfAnEventWithoutARouteWaitForItAndKeepTheirOrder() throws SQLException {
+    void eventsWaitInOrderBehindUnroutableEvent() throws SQLException {
         String key = "followers";
-        // In one transaction, so that the router meets the neighbour after the followers and long before the wait of
-        // the head is over.
+        // One transaction, so that the router reads the neighbour after the followers and long before the head's
+        // retries end.
         String neighbour = Keys.inPartitionOf(key, 3);
         List<UUID> rows = new ArrayList<>();
         UUID head = app.transact(connection -> {
@@ -68,13 +68,13 @@ class PerKeyOrderTest {
         assertThat(routed.of(key)).extracting(PerKeyOrderTest::n).containsExactly(1, 2, 3, 4, 5, 6);
         long neighbourAt = routed.of(neighbour).get(0).offset();
         assertThat(routed.of(key))
-                .as("followers wait while the head does: what came after them passes them")
+                .as("a later event of another key overtakes the blocked followers")
                 .allMatch(follower -> follower.offset() > neighbourAt);
         assertSeqRises(routed.seen());
     }
 
     @Test
-    void followersOfACommandThatFailsTwiceRunAfterIt() throws SQLException {
+    void commandsWaitInOrderBehindFailingCommand() throws SQLException {
         String key = "twice";
         UUID head = app.transact(connection -> {
             UUID first = App.command(connection, EffectHandler.NAME, key, "{\"n\":1,\"fail\":2}");
@@ -90,12 +90,12 @@ class PerKeyOrderTest {
         assertThat(app.row(head, "attempts")).isEqualTo("2");
         assertThat(app.number("SELECT max(attempts) FROM " + App.COMMANDS + " WHERE ordering_key = '" + key
                         + "' AND id <> '" + head + "'"))
-                .as("who waits behind another uses no attempt")
+                .as("blocked commands use no attempts")
                 .isZero();
     }
 
     @Test
-    void aFollowerThatFailsHoldsUpThoseBehindItOnly() throws SQLException {
+    void failingFollowerBlocksOnlyLaterCommands() throws SQLException {
         String key = "second-head";
         app.transact(connection -> {
             App.command(connection, EffectHandler.NAME, key, "{\"n\":1,\"fail\":1}");
@@ -111,9 +111,8 @@ class PerKeyOrderTest {
     }
 
     @Test
-    void aReplayedCommandGoesBackToItsPlaceInABlockedKey() throws SQLException {
+    void replayedCommandKeepsItsPlaceInBlockedKey() throws SQLException {
         String key = "replayed";
-        // Fails twice more after its replay: it stays ahead of the others although it waits itself.
         UUID first = app.command(key, "{\"n\":1,\"rejectUnless\":\"first\",\"fail\":0}");
         UUID second = app.command(key, "{\"n\":2}");
         await().atMost(PATIENCE).until(() -> app.row(second, "status").equals("COMPLETED"));
@@ -130,7 +129,7 @@ class PerKeyOrderTest {
 
         app.switchOn("first");
         assertThat(replay("commands", first)).isEqualTo(1);
-        // Only now: before, the third could have succeeded ahead of the replay, rightly.
+        // Only after the replay: otherwise the third command could legitimately complete first.
         app.switchOn("third");
 
         await().atMost(PATIENCE).until(() -> app.row(fifth, "status").equals("COMPLETED"));
@@ -139,14 +138,14 @@ class PerKeyOrderTest {
     }
 
     @Test
-    void aReplayedEventGoesBackToItsPlaceInABlockedKey() throws SQLException {
+    void replayedEventKeepsItsPlaceInBlockedKey() throws SQLException {
         String key = "replayed-event";
         UUID lost = app.event("lost.thing", key, 1);
         UUID second = app.event("sales.placed", key, 2);
         awaitDeadLetter("events", lost);
         routed.awaitRows(List.of(second));
 
-        // A router that knows the way of the lost one, and waits long for another: the key stays blocked.
+        // Adds the dead letter's route. The long retry delay lets another unroutable event keep the key blocked.
         restartRouter("60s", "lost.*");
         List<UUID> rows = app.transact(connection ->
                 List.of(App.event(connection, "void.thing", key, 3), App.event(connection, "sales.placed", key, 4)));
@@ -157,17 +156,17 @@ class PerKeyOrderTest {
         }
 
         assertThat(replay("events", lost)).isEqualTo(1);
-        Sighting late = routed.await1("the replayed", each -> each.id().equals(lost.toString()));
+        Sighting late = routed.await1("the replayed event", each -> each.id().equals(lost.toString()));
         UUID neighbour = app.event("sales.placed", Keys.inPartitionOf(key, 3), 1);
         routed.awaitRows(List.of(neighbour));
 
         assertThat(late.isLate()).isTrue();
         assertThat(late.header("tailrace-replay-id")).isNotEmpty();
         assertThat(late.seq())
-                .as("its own place")
+                .as("the original sequence number is kept")
                 .isLessThan(routed.of(key).get(0).seq());
         assertThat(routed.of(key))
-                .as("ahead of the head, which goes on waiting, and its follower with it")
+                .as("the replayed event is delivered while the head and its follower still wait")
                 .extracting(PerKeyOrderTest::n)
                 .containsExactlyInAnyOrder(2, 1);
         assertSeqRises(routed.seen());
@@ -196,7 +195,7 @@ class PerKeyOrderTest {
                 .count(Replay.Outcome.REPLAYED);
     }
 
-    /** Per topic and key; what was replayed says of itself that it is late. */
+    /** Asserts that sequence numbers increase per topic and key. Ignores replayed records that are marked as late. */
     static void assertSeqRises(List<Sighting> delivered) {
         Map<String, Sighting> last = new HashMap<>();
         for (Sighting each : delivered) {

@@ -30,8 +30,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The whole of Tailrace on a test's database and broker: each part in this JVM or in one of its own, by the command line, to be killed
- * there. Not thread-safe.
+ * Runs engine, router and executor on a test's database and broker. Each part runs in this JVM, or in a child JVM that
+ * the test can kill. Not thread-safe.
  */
 final class Pipeline implements AutoCloseable {
 
@@ -49,7 +49,7 @@ final class Pipeline implements AutoCloseable {
         this.settings = settings;
     }
 
-    /** Migrates the database; nothing runs yet. */
+    /** Migrates the database and starts no part. */
     static Pipeline on(Stack stack, UnaryOperator<Settings> change) {
         Pipeline pipeline = unmigrated(stack, change);
         TailraceConfig config = pipeline.config();
@@ -65,7 +65,7 @@ final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** Leaves the database as it is; nothing runs yet. */
+    /** Neither migrates the database nor starts a part. */
     static Pipeline unmigrated(Stack stack, UnaryOperator<Settings> change) {
         try {
             Path directory = Files.createTempDirectory("tailrace-pipeline-");
@@ -86,7 +86,6 @@ final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** As it is now. */
     TailraceConfig config() {
         return settings.config();
     }
@@ -95,7 +94,7 @@ final class Pipeline implements AutoCloseable {
         return config().topicNames();
     }
 
-    /** Where the events of a route go. */
+    /** Returns the default topic for events whose name starts with this segment. */
     String destination(String context) {
         return topics().defaultDestination(context);
     }
@@ -104,13 +103,13 @@ final class Pipeline implements AutoCloseable {
         return new DeadLetters(config());
     }
 
-    /** Changes the configuration of what is started from now on. */
+    /** Changes the configuration for parts that start later. */
     Pipeline change(UnaryOperator<Settings> change) {
         settings = change.apply(settings);
         return this;
     }
 
-    /** Starts parts in this JVM, and waits until they make progress. */
+    /** Starts parts in this JVM and waits until they are ready. */
     Pipeline start(Stage... stages) {
         for (Stage stage : stages) {
             Part part = stage.make(config());
@@ -127,7 +126,7 @@ final class Pipeline implements AutoCloseable {
         return this;
     }
 
-    /** What a part of this JVM says of itself. */
+    /** Returns the health of a part that runs in this JVM. */
     Health health(Stage stage) {
         Part part = parts.get(stage);
         if (part == null) {
@@ -136,7 +135,7 @@ final class Pipeline implements AutoCloseable {
         return part.health();
     }
 
-    /** Stops a part of this JVM in order. */
+    /** Gracefully stops a part that runs in this JVM. */
     Pipeline stop(Stage stage) {
         Part part = parts.remove(stage);
         if (part != null) {
@@ -145,12 +144,12 @@ final class Pipeline implements AutoCloseable {
         return this;
     }
 
-    /** Starts a part in a JVM of its own, in the place of one that was killed, and does not wait for it. */
+    /** Starts a part in a child JVM without waiting for it. Kills the previous child of that kind first. */
     Child startChild(Stage stage) {
         return startChild(stage, () -> Child.start(stage, configFile("true")));
     }
 
-    /** The same with more on its class path. */
+    /** Starts a child with an additional class path entry. */
     Child startChild(Stage stage, Path classes) {
         return startChild(stage, () -> Child.start(stage, configFile("true"), classes));
     }
@@ -165,13 +164,13 @@ final class Pipeline implements AutoCloseable {
         return child;
     }
 
-    /** Changes the file of the parts that run in JVMs of their own, in one step, as whoever changes it should. */
+    /** Atomically replaces the configuration file of the running child JVMs. */
     void rewrite(UnaryOperator<Settings> change) {
         change(change);
         configFile("true");
     }
 
-    /** A verb of the command line, in a JVM of its own; {@code --config} is added. The caller closes it. */
+    /** Runs a command-line verb in a child JVM, adding {@code --config}. The caller closes the result. */
     ChildJvm cli(String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--config", configFile("false").toString()));
@@ -180,7 +179,7 @@ final class Pipeline implements AutoCloseable {
 
     @Override
     public void close() {
-        // All children first: in an order they would wait for each other's sessions.
+        // Kill the children first. In a graceful shutdown they would wait for each other's sessions.
         children.values().forEach(Child::kill);
         for (Stage stage : Stage.values()) {
             stop(stage);
@@ -211,7 +210,6 @@ final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** The servers under it. */
     Stack stack() {
         return stack;
     }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Passwords, certificates and roles on a server that checks them. */
+/** Tests logging in to PostgreSQL with passwords, client certificates and restricted roles. */
 @RealParts
 @Tag("ci")
 class PostgresLoginTest {
@@ -80,7 +80,7 @@ class PostgresLoginTest {
     }
 
     @Test
-    void aRefusalNamesCauseAndKey() throws Exception {
+    void loginErrorNamesCauseAndConfigurationKey() throws Exception {
         assertRefused(config("user", "app", "password", "wrong"), "password authentication failed", "source.password");
         assertRefused(config("user", "app"), "no password", "source.password");
         assertRefused(config("user", "stranger"), "no pg_hba.conf entry", "source.sslmode");
@@ -106,7 +106,7 @@ class PostgresLoginTest {
     }
 
     @Test
-    void settingsThatCannotBeHonouredAreRefusedByName() {
+    void unsupportedSettingsAreRejectedByName() {
         assertThatThrownBy(() -> config(
                         "sslrootcert",
                         path("both.crt"),
@@ -131,7 +131,7 @@ class PostgresLoginTest {
     }
 
     @Test
-    void idlePartsReportARefusedLoginAndTakeRotatedFiles() throws Exception {
+    void idlePartsReportFailedLoginAndReloadRotatedCredentials() throws Exception {
         TailraceConfig config = config(
                 "user",
                 "${file:" + write("user", "app") + "}",
@@ -160,7 +160,7 @@ class PostgresLoginTest {
     }
 
     @Test
-    void theServerDecidesWhoMayReplicateAndTheAdviceFitsTheService() throws Exception {
+    void missingReplicationRightGivesProviderSpecificAdvice() throws Exception {
         execute("CREATE DATABASE managed OWNER owner");
         execute("CREATE ROLE rds_replication");
         TailraceConfig config = config("user", "owner", "database", "managed");
@@ -170,7 +170,7 @@ class PostgresLoginTest {
         assertRefused(config, "permission denied", "GRANT rds_replication TO \"owner\"");
         execute("ALTER ROLE owner REPLICATION");
         migrate(config);
-        // An upgrade makes no slot.
+        // An upgrade creates no slot.
         execute("ALTER ROLE owner NOREPLICATION");
         migrate(config);
     }

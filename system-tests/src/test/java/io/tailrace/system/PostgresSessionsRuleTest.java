@@ -15,7 +15,7 @@ class PostgresSessionsRuleTest {
             + "|.*\\.SourceConfig\\.(jdbcUrl|password|sslMode|properties)\\(.*"
             + "|com.zaxxer.*\\.(setJdbcUrl|setDataSourceClassName|addDataSourceProperty)\\(.*";
 
-    /** The demo's application and the set-up of the servers of {@code dev} open no session of a source. */
+    /** The demo application and the server setup of {@code dev} are exempt: they open no session of a configured source. */
     @Test
     void onlyThePostgresModuleOpensSessions() {
         noClasses()
@@ -23,7 +23,7 @@ class PostgresSessionsRuleTest {
                 .haveNameNotMatching("io.tailrace.cli.(demo\\..*|dev.DevConfig)")
                 .should()
                 .accessTargetWhere(DescribedPredicate.<JavaAccess<?>>describe(
-                        "it connects or reads credentials",
+                        "the target opens a connection or reads credentials",
                         access -> access.getTarget().getFullName().matches(CONNECTING)))
                 .check(new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

@@ -41,20 +41,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What a release has stored is finished by today's parts: rows in every state, each once and in the order of its key. The installation of
- * release 0.1.0 (commit e631bd6) was recorded by {@link #record}, run on that commit.
+ * Tests that this build finishes the rows stored by an earlier release, once each and in key order. The archive has
+ * rows in every state. It was created by running {@link #record} on release 0.1.0 (commit e631bd6).
  */
 @RealParts
 class RecordedInstallationTest {
 
-    /** Name of the file to make. */
+    /** System property with the file name of the archive to create. */
     private static final String RECORD = "installation.record";
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String MENDED = "mended";
     private static final String PAUSED = "shop.paused";
     private static final String MISSING = "shop.missing";
-    /** Held by the test while the release's executor runs the row, so that it is killed within the run. */
+    /** Advisory lock that blocks the handler, so that the executor is killed during a run. */
     private static final int LOCK = 7;
 
     @TempDir
@@ -67,9 +67,9 @@ class RecordedInstallationTest {
         try (InputStream file =
                         Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
                 Installation installation = Installation.open(file, stack, directory)) {
-            // One task of the router has lost its disk and begins with its changelogs, the others with their stores.
+            // One router task restores its state from the changelogs; the others use their local stores.
             Pipeline.delete(directory.resolve("state/shop.router/0_1"));
-            App app = App.in(stack);
+            App app = App.attach(stack);
             movePosition(app, installation.bootstrapServers());
             try (Pipeline pipeline = migrated
                     ? Pipeline.on(stack, installation.settings())
@@ -91,7 +91,7 @@ class RecordedInstallationTest {
         }
     }
 
-    /** The database of the recording had a log of its own. Everything else in the position stays as it was written. */
+    /** Points the recorded position at the WAL of the test's database. All other fields stay as recorded. */
     private static void movePosition(App app, String bootstrapServers) throws Exception {
         var last = TopicReader.on(bootstrapServers).read(Installation.NAME + ".positions").stream()
                 .reduce((before, after) -> after)
@@ -113,7 +113,7 @@ class RecordedInstallationTest {
         }
     }
 
-    /** All that an operator has to do. */
+    /** Performs the operator actions that let all waiting and dead rows finish. */
     private static void mend(App app, Pipeline pipeline) throws Exception {
         app.switchOn(MENDED);
         assertThat(new Pauses(pipeline.config().source()).resume(PAUSED)).isTrue();
@@ -162,7 +162,7 @@ class RecordedInstallationTest {
                 .hasSize((int) app.number("SELECT count(*) FROM " + App.EVENTS + " WHERE event_name = 'shop.order'"));
     }
 
-    /** Makes the file of the release that this build is. */
+    /** Records the archive for the current build. */
     @Test
     @EnabledIfSystemProperty(named = RECORD, matches = ".+")
     void record(Stack stack) throws Exception {
@@ -176,11 +176,11 @@ class RecordedInstallationTest {
                 waitInEveryWay(app);
             }
             killWithinARun(stack, app, pipeline, BillingHandler.provided(directory.resolve("classes")));
-            // Due, and no executor has read it.
+            // A due command that no executor has read.
             app.command("due", "{\"n\":1}");
             awaitRecords(installation, "commands", "due");
             pipeline.stop(Stage.ROUTER);
-            // Captured, and not routed.
+            // Rows that are captured but not routed.
             app.command("raw", "{\"n\":1}");
             app.event("shop.order", "event-raw", 1);
             awaitRecords(installation, "raw.commands", "raw");
@@ -194,7 +194,7 @@ class RecordedInstallationTest {
         for (int n = 1; n <= 2; n++) {
             app.command("done", "{\"n\":" + n + "}");
             app.event("shop.order", "event-done", n);
-            // The first fails, the second stands behind it.
+            // The first command fails and blocks the second.
             app.command("waits", "{\"n\":" + n + ",\"unless\":\"" + MENDED + "\"}");
             app.command("stops", "{\"n\":" + n + ",\"rejectUnless\":\"" + MENDED + "\"}");
             for (String held : List.of(PAUSED, MISSING)) {
@@ -243,7 +243,7 @@ class RecordedInstallationTest {
             Child executor = pipeline.startChild(Stage.EXECUTOR, handlers);
             executor.awaitReady();
             app.command("runs", "{\"n\":1,\"lock\":" + LOCK + "}");
-            await("the run")
+            await("the handler is running")
                     .atMost(PATIENCE)
                     .until(() -> app.number("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
                             > 0);
@@ -269,7 +269,7 @@ class RecordedInstallationTest {
         return new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
     }
 
-    /** Does the same under other names. */
+    /** Runs {@link EffectHandler} under other command names. */
     record Others(Set<String> names) implements CommandHandler {
         @Override
         public Result handle(CommandContext command) throws Exception {

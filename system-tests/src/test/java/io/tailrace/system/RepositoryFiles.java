@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 
-/** The files at the top of the repository, wherever the test was started from. */
+/** Reads files relative to the repository root, regardless of the working directory. */
 final class RepositoryFiles {
 
     private static final Path TOP = top();
@@ -45,7 +45,8 @@ final class RepositoryFiles {
         while (!Files.exists(directory.resolve("docker-compose.yml"))) {
             directory = directory.getParent();
             if (directory == null) {
-                throw new IllegalStateException("no directory above this one holds docker-compose.yml");
+                throw new IllegalStateException(
+                        "Cannot find the repository root: no parent directory contains docker-compose.yml");
             }
         }
         return directory;

@@ -23,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A subscription handles a window of past events again. */
+/** Tests rerunning a subscription's completed events from a time window. */
 @RealParts
 @Tag("ci")
 class RerunTest {
@@ -32,7 +32,7 @@ class RerunTest {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
     @Test
-    void aWindowIsHandledAgainOnceAndInOrder(Stack stack) throws Exception {
+    void rerunsWindowOnceAndInOrder(Stack stack) throws Exception {
         App app = App.on(stack);
         Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
         try (Pipeline pipeline =
@@ -67,7 +67,7 @@ class RerunTest {
             app.event("shop.order", "k", 5);
             awaitEffects(app, 0, 1, 2, 3, 4, 1, 2, 3, 1, 2, 3, 5);
             assertThat(stack.reader().read(pipeline.destination("shop")))
-                    .as("what other readers see")
+                    .as("records in the destination topic")
                     .hasSize(7);
 
             expireTheFirstEvent(stack, app, pipeline);

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Parts of a release and of this build on one installation, replaced by each other in either order. {@code system-tests/with-release.sh}
- * builds the release and runs this.
+ * Tests upgrading and downgrading each part between a release and this build. {@code system-tests/with-release.sh}
+ * builds the release and runs this test.
  */
 @RealParts
 @EnabledIfSystemProperty(named = RollingUpgradeTest.RELEASE, matches = ".+")
 class RollingUpgradeTest {
 
-    /** Directory with the jars of the release. */
+    /** System property with the directory of the release's jars. */
     static final String RELEASE = "tailrace.release";
 
     private static final Duration START = Duration.ofSeconds(90);
@@ -38,7 +38,7 @@ class RollingUpgradeTest {
     Path directory;
 
     @Test
-    void eachPartMayBeReplacedAndPutBack(Stack stack) throws Exception {
+    void eachPartCanBeUpgradedAndDowngraded(Stack stack) throws Exception {
         App app = App.on(stack);
         Path today = BillingHandler.provided(directory.resolve("handlers"));
         Path release = Path.of(released() + File.pathSeparator + today);
@@ -78,7 +78,7 @@ class RollingUpgradeTest {
                 .session(Duration.ofSeconds(2));
     }
 
-    /** Kills a part, commits rows that the next one finds, some of which have to be tried again, and starts it. */
+    /** Replaces a running part with another version and commits rows while it starts. Some of the rows need a retry. */
     private static final class Round {
         private final App app;
         private final Pipeline pipeline;
@@ -101,7 +101,7 @@ class RollingUpgradeTest {
     }
 
     @Test
-    void devOpensTheDataOfTheRelease() throws Exception {
+    void devOpensDataDirectoryOfRelease() throws Exception {
         try (ChildJvm dev = dev(released())) {
             insert(1);
             dev.terminate();

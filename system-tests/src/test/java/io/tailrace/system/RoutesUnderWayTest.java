@@ -39,13 +39,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What operators change while a router runs: its routes, and keys that stop at a dead letter. The router is a process of its own. */
+/** Tests reloading routes, and skipping or replaying the dead letters of stopped keys, while a router process runs. */
 @RealParts
 class RoutesUnderWayTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** Fits the raw topic and the dead letters, and not the ledger as it is at first. */
+    /** Fits the raw and dead-letter topics, but exceeds the initial size limit of the ledger topic. */
     private static final String LARGE = "x".repeat(9_000);
 
     private static Stack stack;
@@ -78,13 +78,13 @@ class RoutesUnderWayTest {
     }
 
     @Test
-    void aKeyStopsAtItsDeadLetterUntilItIsSkippedOrReplayed() throws Exception {
+    void keyStopsAtDeadLetterUntilSkippedOrReplayed() throws Exception {
         UUID skipped = aKeyThatStops("a");
         UUID replayed = aKeyThatStops("b");
         try (Witness witness = Witness.of(stack, ledger)) {
             app.event("ledger.posted", "others", 1);
             awaitDelivered(witness, "others", "1");
-            Map<String, Halt> halts = await("2 rows wait behind each")
+            Map<String, Halt> halts = await("2 rows wait behind each dead letter")
                     .atMost(PATIENCE)
                     .until(
                             RoutesUnderWayTest::halts,
@@ -106,7 +106,9 @@ class RoutesUnderWayTest {
                     .containsExactly(
                             "skipped: of=events row=%s reason=too-large by=anna why=booked by hand".formatted(skipped));
             assertThat(skip(skipped, false).count(Outcome.NOT_HALTED)).isEqualTo(1);
-            assertThat(numbers(witness, "b")).as("it stops as ever").containsExactly("1");
+            assertThat(numbers(witness, "b"))
+                    .as("the other key is still stopped")
+                    .containsExactly("1");
 
             raiseLedger();
             assertThat(replay(replayed).rows())
@@ -124,9 +126,9 @@ class RoutesUnderWayTest {
         }
     }
 
-    /** Also: a dead letter by reference is replayed bit for bit when its row was cleaned up long ago. */
+    /** Also checks that a dead letter without an inline payload is replayed byte for byte after its row was purged. */
     @Test
-    void routesChangeUnderWayAndABadFileChangesNothing() throws Exception {
+    void reloadsRoutesAndIgnoresInvalidFile() throws Exception {
         String payload = "{ \"card\":\"47\\u00311\" ,\"total\":1.50e2}";
         UUID vaulted = insert("vault.opened", "v", payload, "{\"api-key\":\"s3cret\"}");
         assertThat(awaitDead(vaulted).payload()).isEqualTo(DeadLetter.Payload.OMITTED);
@@ -145,12 +147,15 @@ class RoutesUnderWayTest {
 
         pipeline.rewrite(settings ->
                 settings.route("moving.*", Map.of("topic", pipeline.topics().commands())));
-        // The configuration of what runs; the file is as it was written.
+        // Restores only the test's in-memory configuration. The file stays invalid.
         pipeline.change(settings -> settings.route("moving.*", both));
         router.awaitLine(1, "keeping the current routes");
         assertThat(router.awaitLine(1, "written by Tailrace")).contains("moving.*", "commands");
         router.hangUp();
-        router.awaitLine(2, "keeping the current routes"); // Read again although the file is the same.
+        router.awaitLine(
+                2,
+                "keeping the current routes"); // SIGHUP read the unchanged file again. The previous routes must still
+                                               // apply.
         UUID second = app.event("moving.on", "m", 2);
         awaitRecord(stack.namespace() + ".old", second);
         awaitRecord(stack.namespace() + ".new", second);
@@ -165,7 +170,7 @@ class RoutesUnderWayTest {
                 .containsExactly(first.toString(), second.toString());
     }
 
-    /** A row that flows, one that does not fit, two behind it. */
+    /** Inserts one deliverable event, one oversized event and two followers. Returns the id of the oversized one. */
     private static UUID aKeyThatStops(String key) throws SQLException {
         app.event("ledger.posted", key, 1);
         UUID large = insert("ledger.posted", key, "{\"n\":2,\"x\":\"" + LARGE + "\"}", null);
@@ -186,7 +191,10 @@ class RoutesUnderWayTest {
         }
     }
 
-    /** Two records of one moment, of one producer that writes in transactions. The topology's tests show that it is one transaction. */
+    /**
+     * Asserts that one transactional producer wrote the event to both topics. The topology tests check that it uses a
+     * single transaction.
+     */
     private static void assertInBothByOneProducer(UUID event) throws ExecutionException, InterruptedException {
         List<TopicPartition> partitions = Stream.of("new", "old")
                 .map(name -> awaitRecord(stack.namespace() + "." + name, event))
@@ -261,7 +269,7 @@ class RoutesUnderWayTest {
         assertThat(numbers(witness, key)).as(key).containsExactly(numbers);
     }
 
-    /** The numbers of a key's events, in the order of their delivery. */
+    /** Returns the payload numbers of a key's events, in delivery order. */
     private static List<String> numbers(Witness witness, String key) {
         return witness.of(key).stream()
                 .map(each -> Objects.requireNonNull(each.value()).substring(5, 6))

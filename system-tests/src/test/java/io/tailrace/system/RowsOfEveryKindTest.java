@@ -39,7 +39,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Rows with any name, any payload and of any size go all the way or say why not, in tables whose names are as odd as names may be. */
+/**
+ * Tests that rows with unusual names, payloads and sizes are delivered or become dead letters with a reason. The table
+ * names contain special characters.
+ */
 @RealParts
 class RowsOfEveryKindTest {
 
@@ -72,7 +75,7 @@ class RowsOfEveryKindTest {
     }
 
     @Test
-    void everyNameIsRoutedOrExplained() throws SQLException {
+    void validNamesAreRoutedAndInvalidOnesBecomeDeadLetters() throws SQLException {
         Map<String, UUID> invalid = new LinkedHashMap<>();
         for (String name : List.of(
                 "",
@@ -111,7 +114,7 @@ class RowsOfEveryKindTest {
     }
 
     @Test
-    void everyPayloadArrivesAsItWasWritten() throws SQLException {
+    void payloadsArriveUnchanged() throws SQLException {
         List<@Nullable String> payloads = new ArrayList<>();
         payloads.add(null);
         payloads.addAll(List.of(
@@ -137,7 +140,7 @@ class RowsOfEveryKindTest {
     }
 
     @Test
-    void whatIsTooLargeForKafkaIsDeadUntilTheLimitIsRaised() throws Exception {
+    void oversizedRowsCanBeReplayedAfterLimitIsRaised() throws Exception {
         String large = "{ \"pad\" : \"" + "x".repeat(200_000) + "\"}";
         delivered(pipeline.destination("big"), event("big.small", "k", "{}"));
         UUID event = event("big.event", "k", large);
@@ -149,7 +152,7 @@ class RowsOfEveryKindTest {
         delivered(pipeline.destination("big"), after);
         assertThat(awaitDead(Topics.COMMANDS, command).reason()).isEqualTo("too-large");
 
-        // A command needs nothing raised: the executor has its payload from the row.
+        // A command needs no higher limit, because the executor reads the payload from the table.
         try (ChildJvm replay = pipeline.cli("dlq", "replay", "--of", "commands", "--id", command.toString())) {
             assertThat(replay.awaitExit(PATIENCE)).as("%s", replay.output()).isZero();
         }
@@ -171,7 +174,7 @@ class RowsOfEveryKindTest {
         pipeline.start(Stage.EXECUTOR);
 
         assertThat(replayed(event)).isEqualTo(Replay.Outcome.REPLAYED);
-        DeadLetter again = await("its destination does not take it yet")
+        DeadLetter again = await("the destination still rejects the event")
                 .atMost(PATIENCE)
                 .until(
                         () -> pipeline.deadLetters().find(Topics.EVENTS, event.toString()),
@@ -181,7 +184,7 @@ class RowsOfEveryKindTest {
         assertThat(again.payload()).isEqualTo(DeadLetter.Payload.INLINE);
         assertThat(again.errorMessage()).contains(pipeline.destination("big") + " takes 65536 bytes");
         set(pipeline.destination("big"), "max.message.bytes", Integer.toString(1 << 20));
-        await("the router has seen it")
+        await("the router has noticed the new limit")
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> {
@@ -201,7 +204,7 @@ class RowsOfEveryKindTest {
     }
 
     @Test
-    void operatorsSeeTheOddTables() {
+    void cliWorksWithUnusualTableNames() {
         for (String[] verb : new String[][] {{"db", "check"}, {"status"}, {"commands", "count"}}) {
             try (ChildJvm cli = pipeline.cli(verb)) {
                 assertThat(cli.awaitExit(PATIENCE)).as("%s", cli.output()).isZero();
@@ -209,10 +212,12 @@ class RowsOfEveryKindTest {
         }
     }
 
-    /** Whatever a refusal tells to change is changed. */
+    /** Expects a refused start, applies the topic settings that the error suggests, and starts the part again. */
     private static void startAfterDoingAsTold(Stage stage) throws Exception {
         StartRefused refused = catchThrowableOfType(StartRefused.class, () -> pipeline.start(stage));
-        assertThat(refused).as("%s starts on topics that are too small", stage).isNotNull();
+        assertThat(refused)
+                .as("%s refuses to start while topic size limits are too low", stage)
+                .isNotNull();
         Matcher told = RAISE.matcher(String.valueOf(refused.getMessage()));
         while (told.find()) {
             set(told.group(1), told.group(2), told.group(3));
@@ -245,7 +250,7 @@ class RowsOfEveryKindTest {
     }
 
     private static ConsumerRecord<byte[], byte[]> delivered(String topic, UUID row) {
-        await(topic + " is there").atMost(PATIENCE).until(() -> stack.topics().contains(topic));
+        await(topic + " exists").atMost(PATIENCE).until(() -> stack.topics().contains(topic));
         return await("row " + row + " in " + topic)
                 .atMost(PATIENCE)
                 .until(() -> records(topic, row), records -> !records.isEmpty())

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A second instance of a part starts beside the first, as in a rolling update. */
+/** Tests starting a second router or engine beside the first, as in a rolling update. */
 @RealParts
 class SecondInstanceTest {
 
@@ -28,7 +28,7 @@ class SecondInstanceTest {
     Path directory;
 
     @Test
-    void sharedStateDirectoryAndSharedIdentityAreNamed(Stack stack) {
+    void reportsSharedStateDirectoryAndDuplicateInstanceId(Stack stack) {
         Settings settings = Settings.of(stack, directory);
         try (Part first = ready(Stage.ROUTER, settings)) {
             try (Part second = Stage.ROUTER.make(settings.config())) {
@@ -46,7 +46,7 @@ class SecondInstanceTest {
 
     @Test
     @Tag("long")
-    void routersWithoutHostnameDifferAndNeedNoPartition(Stack stack) throws Exception {
+    void routersWithoutHostnameGetDistinctIdsAndAreReadyWithoutPartitions(Stack stack) throws Exception {
         try (Part first = ready(Stage.ROUTER, withoutHostname(stack, "first"));
                 Part second = ready(Stage.ROUTER, withoutHostname(stack, "second"));
                 Admin admin = stack.admin()) {

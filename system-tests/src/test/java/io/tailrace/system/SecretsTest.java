@@ -41,26 +41,27 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * A secret that the configuration names stands in no table, log, console, metric, audit copy, dead letter or note once its row is done, and
- * while it is not in nothing but the row and the topics that carry payloads. Looked for everywhere, not where it is expected.
+ * Tests that a configured secret does not leak into tables, logs, CLI output, metrics, audit records or dead letters.
+ * Only unfinished rows and the topics that carry payloads may contain it. The test searches all other tables and
+ * topics.
  */
 @RealParts
 class SecretsTest {
 
     private static final String SECRET = "4711-0042-secret";
 
-    /** As an application may write it, so that a search for the text alone would be blind. */
+    /** The secret with a JSON escape, which a plain text replacement would miss. */
     private static final String WRITTEN = "4711-0042\\u002dsecret";
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set in start()
     private Stack stack;
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set in start()
     private App app;
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set in start()
     private Pipeline pipeline;
 
     private final Map<Stage, Child> parts = new HashMap<>();
@@ -95,7 +96,7 @@ class SecretsTest {
     }
 
     @Test
-    void aSecretIsNowhereButInRowsThatAreNeededAndInTopicsThatCarryPayloads() throws SQLException {
+    void secretAppearsOnlyInUnfinishedRowsAndPayloadTopics() throws SQLException {
         UUID delivered = event("shop.thing");
         UUID dead = event("void.thing");
         UUID discarded = event("void.other");
@@ -119,7 +120,7 @@ class SecretsTest {
                 .until(() -> rowsWithTheSecret().equals(Set.of(dead, discarded, forgotten, rejected, purged, failing)));
         assertThat(app.row(run, "payload::text")).isEqualTo("{\"n\":1,\"card\":null}");
         assertThat(app.row(cancelled, "payload::text"))
-                .as("long before it would have been due")
+                .as("a cancelled command is scrubbed before its run_at")
                 .isEqualTo("{\"n\":1,\"card\":null}");
         ask("dlq", "show", dead.toString(), "--payload");
         ask("dlq", "show", rejected.toString(), "--payload", "-o", "json");
@@ -145,9 +146,9 @@ class SecretsTest {
         purgedOrForgotten(purged, forgotten, failing);
     }
 
-    /** The row of one goes, the letters of the others have had their time. */
+    /** Purges one row and expires the dead letters of the other two. */
     private void purgedOrForgotten(UUID purged, UUID forgotten, UUID failing) throws SQLException {
-        // By hand, so that nobody was told that its secrets are not needed any more.
+        // A direct update, so that no control message triggers the scrubbing.
         stack.execute(
                 "UPDATE tailrace.internal_command SET status = 'CANCELLED', completed_at = now() - interval '2 hours',"
                         + " run_at = now() - interval '2 hours' WHERE id = '" + purged + "'");
@@ -163,7 +164,7 @@ class SecretsTest {
         assertNothingTellsIt();
     }
 
-    /** As if 30 days had gone by. Afterwards an executor runs again. */
+    /** Runs upkeep with a minimal retention, then restarts the executor. */
     private void clearDeadLettersOfAllAges() {
         Child executor = Objects.requireNonNull(parts.get(Stage.EXECUTOR));
         consoles.add(executor.console());
@@ -180,7 +181,7 @@ class SecretsTest {
                 meters,
                 Clock.systemUTC())) {
             upkeep.start();
-            await("letters have gone")
+            await("the dead letters have expired")
                     .atMost(PATIENCE)
                     .until(() -> List.of(Topics.EVENTS, Topics.COMMANDS).stream()
                             .allMatch(x -> meters.get("tailrace.upkeep.expired.letters")
@@ -229,7 +230,7 @@ class SecretsTest {
         return "{ \"total\" :1e2, \"customer\": {\"card\":" + card + "} }";
     }
 
-    /** Whole at its destination, and without the secret on the audit feed. */
+    /** Asserts that the event is complete at its destination and redacted in the audit feed. */
     private void assertDelivered(UUID id) {
         String feed = pipeline.topics().auditFeed();
         ConsumerRecord<byte[], byte[]> copy = stack
@@ -263,8 +264,8 @@ class SecretsTest {
     }
 
     /**
-     * A verb of the command line; what it prints is looked at in the end. It gives up a server that does not answer within seconds, as
-     * happens on a busy machine, and has then done nothing yet.
+     * Runs a verb and keeps its output for the leak check. On a busy machine the verb may time out before it has
+     * changed anything, and is then retried.
      */
     private void ask(String... arguments) {
         await(String.join(" ", arguments)).atMost(PATIENCE.multipliedBy(4)).until(() -> {
@@ -335,7 +336,7 @@ class SecretsTest {
         consoles.forEach(console -> assertThat(tells(console)).as(console).isFalse());
     }
 
-    /** All tables but those two whose rows may hold it as long as they are needed. */
+    /** Returns the contents of all tables except the outbox and the command table. */
     private List<String> otherTables() throws SQLException {
         List<String> contents = new ArrayList<>();
         try (Connection connection = stack.connect();
@@ -363,7 +364,7 @@ class SecretsTest {
                         "\n", TopicReader.text(record.key()) + "\n" + TopicReader.text(record.value()) + "\n", ""));
     }
 
-    /** The secret, or enough of it. */
+    /** Matches the prefix that the plain and the escaped secret share. */
     private static boolean tells(@Nullable String text) {
         return text != null && text.contains("4711-0042");
     }

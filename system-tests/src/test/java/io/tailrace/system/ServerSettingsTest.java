@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The main job on a database whose defaults are all unusual: directly, and through PgBouncer in transaction mode. */
+/**
+ * Tests the pipeline on a database with unusual session defaults, both directly and through PgBouncer in transaction
+ * mode.
+ */
 @RealParts
 class ServerSettingsTest {
 
@@ -56,7 +59,7 @@ class ServerSettingsTest {
             work_mem = 64""";
 
     @Test
-    void noDefaultChangesTheMainJob(Stack stack) throws Exception {
+    void pipelineWorksWithUnusualDefaults(Stack stack) throws Exception {
         try (Pipeline pipeline = hostile(stack)) {
             migrate(pipeline.config());
             pipeline.start(Stage.EXECUTOR, Stage.ROUTER, Stage.ENGINE);
@@ -66,7 +69,7 @@ class ServerSettingsTest {
 
     @Test
     @Tag("ci")
-    void aReadOnlyDefaultStopsNeitherMigrationNorEngine(Stack stack) throws Exception {
+    void migrationAndEngineWorkWithReadOnlyDefault(Stack stack) throws Exception {
         try (Pipeline pipeline = hostile(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " SET default_transaction_read_only = on");
             migrate(pipeline.config());
@@ -77,7 +80,7 @@ class ServerSettingsTest {
 
     @Test
     @Tag("ci")
-    void allButTheEngineWorkThroughAPooler(Stack stack, @TempDir Path directory) throws Exception {
+    void everythingExceptEngineWorksThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
         int port = freePort();
         Process pooler = pgBouncer(stack, directory, port);
@@ -94,7 +97,7 @@ class ServerSettingsTest {
             }
             pipeline.stop(Stage.ENGINE);
             await().atMost(PATIENCE)
-                    .until(() -> App.in(stack)
+                    .until(() -> App.attach(stack)
                                     .number(
                                             "SELECT count(*) FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE locktype = 'advisory' AND datname = current_database()")
                             == 0);
@@ -119,7 +122,7 @@ class ServerSettingsTest {
     }
 
     private static void mainJob(Stack stack, Pipeline pipeline) throws Exception {
-        App app = App.in(stack);
+        App app = App.attach(stack);
         stack.execute(
                 "INSERT INTO tailrace.outbox (event_name, ordering_key, payload_binary) VALUES ('a.b', 'k', 'Hello!'), ('a.b', 'k', 'Hello')");
         app.command("k", "{\"n\":0,\"fail\":1,\"sleepMs\":0}");
@@ -151,7 +154,7 @@ class ServerSettingsTest {
                     .extracting(meters ->
                             meters.get("tailrace.upkeep.on.duty").gauge().value())
                     .containsExactlyInAnyOrder(0.0, 1.0);
-            await("the lock holds back no vacuum")
+            await("the upkeep lock does not hold back vacuum")
                     .atMost(PATIENCE)
                     .until(() -> app.number("SELECT count(backend_xmin) FROM pg_stat_activity JOIN pg_locks USING (pid)"
                                     + " WHERE locktype = 'advisory' AND datname = current_database()")

@@ -14,22 +14,21 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A configuration in the making, by the paths of its keys; the same one as a value for parts in this JVM and as a file for those in
- * JVMs of their own. Not thread-safe.
+ * Builds a test configuration from dotted key paths, as an object for parts in this JVM or as YAML for child JVMs. Not
+ * thread-safe.
  */
 final class Settings {
 
     private final Map<String, Object> values = new LinkedHashMap<>();
-    /** By pattern. */
+    /** Route rules by pattern. */
     private final Map<String, Map<String, String>> routes = new LinkedHashMap<>();
 
     private final Map<String, Map<String, List<String>>> secrets = new LinkedHashMap<>();
-    /** Settings of Kafka's own clients. */
     private final Map<String, String> clients = new LinkedHashMap<>();
 
     private Settings() {}
 
-    /** For a test's servers: few partitions, one replica, waits short enough for a test. Events go where a route says, and else nowhere. */
+    /** Returns test defaults: three partitions, one replica, short delays and no default route. */
     static Settings of(Stack stack, Path directory) {
         return new Settings()
                 .with("namespace", stack.namespace())
@@ -54,13 +53,12 @@ final class Settings {
                 .with("http.enabled", "false");
     }
 
-    /** Sets one key. */
     Settings with(String path, String value) {
         values.put(path, value);
         return this;
     }
 
-    /** A subscription to these events, with waits short enough for a test. */
+    /** Adds a subscription with short retry delays. */
     Settings subscription(String name, String... events) {
         String path = "subscriptions." + name;
         values.put(path + ".events", List.of(events));
@@ -69,12 +67,12 @@ final class Settings {
                 .with(path + ".retry.max-attempts", "3");
     }
 
-    /** Adds a rule: names of this pattern go to {@code <ns>.events.<context>}. */
+    /** Routes events that match the pattern to {@code <ns>.events.<context>}. */
     Settings route(String pattern) {
         return route(pattern, Map.of());
     }
 
-    /** The same, with more said or said otherwise; in the place of a rule of that pattern. */
+    /** Adds a route with additional or overriding keys. Replaces an existing rule with the same pattern. */
     Settings route(String pattern, Map<String, String> keys) {
         Map<String, String> rule = new LinkedHashMap<>();
         rule.put("pattern", pattern);
@@ -84,27 +82,29 @@ final class Settings {
         return this;
     }
 
-    /** How soon the broker takes an executor that was killed for dead, and one that only has to wait for a processor it does not. */
+    /**
+     * Sets the consumer session timeout. A short one detects killed executors sooner, but may evict live ones on a busy
+     * machine.
+     */
     Settings session(Duration timeout) {
         clients.put("session.timeout.ms", Long.toString(timeout.toMillis()));
         clients.put("heartbeat.interval.ms", Long.toString(timeout.toMillis() / 6));
         return this;
     }
 
-    /** Names what is secret in {@code events} or {@code commands} of a pattern. */
+    /** Marks paths as secret in the {@code events} or {@code commands} that match the pattern. */
     Settings secret(String of, String pattern, String... paths) {
         secrets.computeIfAbsent(of, none -> new LinkedHashMap<>()).put(pattern, List.of(paths));
         return this;
     }
 
-    /** As the parts take it. */
     TailraceConfig config() {
         return ConfigReader.read(tree(), Map.of(), NoSurroundings.INSTANCE).match(read -> read, problems -> {
-            throw new IllegalStateException("the test's configuration is wrong: " + problems);
+            throw new IllegalStateException("Invalid test configuration: " + problems);
         });
     }
 
-    /** As a file holds it. Texts in double quotes are the same in YAML and in Java. */
+    /** Returns the configuration as flow-style YAML with double-quoted strings. */
     String yaml() {
         return yaml(tree());
     }
@@ -118,7 +118,7 @@ final class Settings {
         return root;
     }
 
-    @SuppressWarnings("unchecked") // every node that is not a leaf was made here
+    @SuppressWarnings("unchecked") // this method creates all inner nodes
     private static void put(Map<String, Object> node, List<String> path, Object value) {
         if (path.size() == 1) {
             node.put(path.get(0), value);
@@ -140,7 +140,7 @@ final class Settings {
         return "\"" + node.toString().replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
     }
 
-    /** There are no placeholders. */
+    /** Test configurations resolve no variables or files. */
     private enum NoSurroundings implements Surroundings {
         INSTANCE;
 

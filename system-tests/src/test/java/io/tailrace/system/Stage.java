@@ -10,7 +10,7 @@ import io.tailrace.router.OutboxRouter;
 import java.time.Clock;
 import java.util.Locale;
 
-/** The parts, in the order in which a row meets them. */
+/** The three parts that a test can start, in pipeline order. */
 enum Stage {
     ENGINE {
         @Override
@@ -34,7 +34,6 @@ enum Stage {
 
     abstract Part make(TailraceConfig config);
 
-    /** As the command line calls it. */
     String text() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** P3 under {@code halt-key}: nothing of a key runs behind a dead command, or a dead event of a subscription, until an operator has acted. */
+/**
+ * Tests {@code on-dead-letter: halt-key} for commands and subscriptions: later rows of the key wait until an operator
+ * replays, skips or discards the dead letter.
+ */
 @RealParts
 class StoppedKeysTest {
 
@@ -75,7 +78,7 @@ class StoppedKeysTest {
     void commands() throws SQLException {
         List<UUID> dead = new ArrayList<>();
         for (String key : KEYS) {
-            // Nobody has a handler for a note, and its death stops nobody.
+            // "note" has no handler, but its dead letter is configured not to stop the key.
             app.transact(connection -> App.command(connection, "note", key, "{\"n\":0}"));
             app.command(key, "{\"n\":1}");
             dead.add(app.command(key, "{\"n\":2,\"rejectUnless\":\"commands\"}"));
@@ -109,7 +112,7 @@ class StoppedKeysTest {
         assertThat(app.row(dead.get(2), "status")).isEqualTo("CANCELLED");
         assertThat(letters(Topics.COMMANDS, dead)).containsExactly(text(dead.get(1)));
         assertThat(releases(pipeline.topics().redelivery(Topics.COMMANDS), followers))
-                .as("each was released once: nobody has asked in vain")
+                .as("each follower is dispatched exactly once")
                 .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, id -> 1L)));
         assertThat(pipeline.deadLetters()
                         .skip(Topics.COMMANDS, Set.of(text(dead.get(1))), order())
@@ -121,7 +124,7 @@ class StoppedKeysTest {
     }
 
     @Test
-    void eventsOfASubscription() throws SQLException {
+    void deadEventStopsKeyUntilOperatorActs() throws SQLException {
         String billing = BillingHandler.BILLING;
         List<UUID> dead = new ArrayList<>();
         for (String key : KEYS) {
@@ -177,10 +180,10 @@ class StoppedKeysTest {
                 .toList();
     }
 
-    /** Each key stops at its dead row, and two rows wait behind it. */
+    /** Waits until each key is stopped with two rows behind its dead letter. */
     private static void awaitHalts(String x, List<UUID> dead) {
         Map<String, Halt> wanted = dead.stream().collect(Collectors.toMap(UUID::toString, id -> new Halt(2, true)));
-        await("keys that stop")
+        await("the keys are stopped")
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** P3, P6 and P7 for subscriptions: an event's effects happen once and in order, through failure, dead letter and replay. */
+/** Tests that a subscription handles each event once and in key order across failures, pauses, dead letters and replays. */
 @RealParts
 class SubscriptionsTest {
 
@@ -76,24 +76,24 @@ class SubscriptionsTest {
     }
 
     @Test
-    void aFailureIsTriedAgainAndThoseBehindItWait() throws SQLException {
+    void failedEventIsRetriedWhileFollowersWait() throws SQLException {
         List<UUID> ids = app.transact(connection -> List.of(
                 publish(connection, "shop.order", "k", "{\"n\":1,\"fail\":2}"),
                 publish(connection, "shop.order", "k", "{\"n\":2}"),
                 publish(connection, "shop.order", "k", "{\"n\":3}"),
                 publish(connection, "shop.order", "another", "{\"n\":1}")));
 
-        awaitUntil("all are handled", () -> completed(ids) == ids.size());
+        awaitUntil("all events are handled", () -> completed(ids) == ids.size());
 
         assertThat(app.effectsOf("k")).containsExactly(1, 2, 3);
         assertThat(column(ids.get(0), "attempts")).isEqualTo("2");
-        assertThat(column(ids.get(1), "attempts")).as("waiting uses none").isEqualTo("0");
+        assertThat(column(ids.get(1), "attempts")).as("waiting uses no attempt").isEqualTo("0");
         assertThat(column(ids.get(3), "turn")).as("never stamped").isEqualTo("0");
         assertThat(column(ids.get(0), "raw_offset")).isNotEqualTo("null");
     }
 
     @Test
-    void aDeadLetterIsReplayedOnceAndItsKeyGoesOnMeanwhile() throws SQLException {
+    void deadLetterUnblocksKeyAndIsReplayedOnce() throws SQLException {
         UUID dead =
                 app.transact(connection -> publish(connection, "shop.order", "d", "{\"n\":1,\"unless\":\"mended\"}"));
         UUID next = app.transact(connection -> publish(connection, "shop.order", "d", "{\"n\":2}"));
@@ -105,10 +105,9 @@ class SubscriptionsTest {
         assertThat(letter.headers().text("tailrace-origin-topic"))
                 .contains(pipeline.topics().rawEvents());
         assertThat(column(dead, "status")).isEqualTo("DEAD");
-        awaitUntil("the key goes on", () -> completed(List.of(next)) == 1);
+        awaitUntil("the next event is handled", () -> completed(List.of(next)) == 1);
 
-        // A replay that comes too soon has a budget of its own, dies in its old place, and leaves the letter that can
-        // be replayed again.
+        // A replay before the repair gets new attempts, keeps its place and becomes a replayable dead letter again.
         String place = column(dead, "place");
         String turn = column(dead, "turn");
         Selection selected = Selection.ofRows(Set.of(dead.toString()));
@@ -121,7 +120,7 @@ class SubscriptionsTest {
         assertThat(pipeline.deadLetters().replay(BILLING, selected, tooSoon).count(Replay.Outcome.REPLAYED))
                 .isEqualTo(1);
         awaitUntil(
-                "it dies again",
+                "the event is dead again",
                 () -> app.number("SELECT count(*) FROM tailrace.delivery WHERE event_id = '" + dead
                                 + "' AND status = 'DEAD' AND announced_at IS NOT NULL AND turn > " + turn)
                         == 1);
@@ -137,30 +136,30 @@ class SubscriptionsTest {
         assertThat(pipeline.deadLetters().replay(BILLING, selected, order).rows())
                 .isEmpty();
 
-        awaitUntil("it is handled", () -> completed(List.of(dead)) == 1);
+        awaitUntil("the event is handled", () -> completed(List.of(dead)) == 1);
         assertThat(app.effectsOf("d")).containsExactly(2, 1);
-        assertThat(column(dead, "attempts")).as("a new budget").isEqualTo("0");
+        assertThat(column(dead, "attempts")).as("attempts are reset").isEqualTo("0");
         assertThat(pipeline.deadLetters().list(BILLING, selected)).isEmpty();
     }
 
     @Test
-    void anEventInTwoTopicsIsHandledOnce() throws SQLException {
+    void eventInTwoTopicsIsHandledOnce() throws SQLException {
         double before = settled();
         UUID moved = app.transact(connection -> publish(connection, "shop.moved", "m", "{\"n\":7}"));
 
-        awaitUntil("it is handled", () -> completed(List.of(moved)) == 1);
-        awaitUntil("the other one is passed over", () -> settled() >= before + 1);
+        awaitUntil("the event is handled", () -> completed(List.of(moved)) == 1);
+        awaitUntil("the duplicate is skipped", () -> settled() >= before + 1);
         assertThat(app.effectsOf("m")).containsExactly(7);
     }
 
-    /** It keeps its key, with what is behind it, through a restart; woken, all of them run in order, and none has used an attempt. */
+    /** A paused event blocks its key across a restart, and no event uses an attempt. */
     @Test
-    void aPausedNameWaitsAndThenItsKeysGoOnInOrder() throws SQLException {
+    void pausedEventsRunInOrderAfterResume() throws SQLException {
         assertThat(verb("subscriptions", "pause", BILLING, "shop.paid", "--why", "stocktaking"))
                 .contains("paused");
-        awaitUntil("the pause is heard of", () -> {
+        awaitUntil("the executor has loaded the pause", () -> {
             UUID some = app.transact(connection -> publish(connection, "shop.paid", null, "{\"n\":0}"));
-            awaitUntil("it is handled or held", () -> completed(List.of(some)) == 1 || held("shop.paid") > 0);
+            awaitUntil("the event is handled or paused", () -> completed(List.of(some)) == 1 || held("shop.paid") > 0);
             return held("shop.paid") > 0;
         });
         List<UUID> ids = app.transact(connection -> List.of(
@@ -168,26 +167,26 @@ class SubscriptionsTest {
                 publish(connection, "shop.order", "p", "{\"n\":2}"),
                 publish(connection, "shop.paid", "p", "{\"n\":3}"),
                 publish(connection, "shop.order", "q", "{\"n\":1}")));
-        awaitUntil("another key goes on", () -> completed(List.of(ids.get(3))) == 1);
-        awaitUntil("it is held", () -> is(ids.get(0), "hold = 'shop.paid'"));
-        awaitUntil("the next one is behind it", () -> is(ids.get(1), "turn = 1 AND hold IS NULL"));
+        awaitUntil("another key is handled", () -> completed(List.of(ids.get(3))) == 1);
+        awaitUntil("the head is paused", () -> is(ids.get(0), "hold = 'shop.paid'"));
+        awaitUntil("the follower is blocked", () -> is(ids.get(1), "turn = 1 AND hold IS NULL"));
         executor.close();
         executor = member(METERS);
         UUID last = app.transact(connection -> publish(connection, "shop.order", "p", "{\"n\":4}"));
-        awaitUntil("it is behind it too", () -> is(last, "turn = 1"));
+        awaitUntil("the new event is blocked", () -> is(last, "turn = 1"));
         assertThat(app.effectsOf("p")).isEmpty();
         assertThat(verb("subscriptions", "held")).contains(BILLING, "shop.paid", "stocktaking");
 
         assertThat(verb("subscriptions", "resume", BILLING, "shop.paid")).contains("resumed");
-        awaitUntil("all are handled", () -> completed(ids) == ids.size() && completed(List.of(last)) == 1);
+        awaitUntil("all events are handled", () -> completed(ids) == ids.size() && completed(List.of(last)) == 1);
         assertThat(app.effectsOf("p")).containsExactly(1, 2, 3, 4);
         assertThat(app.number("SELECT sum(attempts) FROM tailrace.delivery WHERE ordering_key = 'p'"))
                 .isZero();
-        awaitUntil("nothing is held", () -> held("shop.paid") == 0);
+        awaitUntil("no event is paused", () -> held("shop.paid") == 0);
     }
 
     @Test
-    void aBrokenNameWaitsUntilItsProbeGoesWell() throws SQLException {
+    void circuitBreakerPausesNameUntilProbeSucceeds() throws SQLException {
         int keys = 5;
         int each = 4;
         List<UUID> ids = app.transact(connection -> {
@@ -201,18 +200,18 @@ class SubscriptionsTest {
             return all;
         });
         awaitUntil(
-                "it is broken",
+                "the circuit breaker is open",
                 () -> Pauses.ofEvents(pipeline.config().source(), BILLING).list().stream()
                         .anyMatch(pause -> pause.name().equals("shop.charged")
                                 && pause.kind() == HoldKind.BROKEN
                                 && pause.note().orElse("").equals("bank is unavailable")));
-        awaitUntil("every key is held", () -> held("shop.charged") >= keys - 1);
+        awaitUntil("the keys are paused", () -> held("shop.charged") >= keys - 1);
         UUID other = app.transact(connection -> publish(connection, "shop.order", "flows", "{\"n\":1}"));
-        awaitUntil("others go on", () -> completed(List.of(other)) == 1);
+        awaitUntil("another name is handled", () -> completed(List.of(other)) == 1);
         assertThat(completed(ids)).isZero();
 
         app.switchOn("bank");
-        awaitUntil("all are handled", () -> completed(ids) == ids.size());
+        awaitUntil("all events are handled", () -> completed(ids) == ids.size());
         for (int key = 0; key < keys; key++) {
             assertThat(app.effectsOf("broken-" + key)).as("key %d", key).containsExactly(1, 2, 3, 4);
         }
@@ -221,7 +220,7 @@ class SubscriptionsTest {
         assertThat(Pauses.ofEvents(pipeline.config().source(), BILLING).list()).isEmpty();
     }
 
-    /** What a verb of the command line prints. */
+    /** Runs a verb that must succeed and returns its output. */
     private static String verb(String... arguments) {
         try (ChildJvm cli = pipeline.cli(arguments)) {
             int exit = cli.awaitExit(PATIENCE);
@@ -239,9 +238,9 @@ class SubscriptionsTest {
         return app.number("SELECT count(*) FROM tailrace.delivery WHERE hold = '" + name + "'");
     }
 
-    /** Members come and go while events flow and some of them fail: rebalances, answers and claims cross each other. */
+    /** An executor leaves and rejoins while some events fail, so rebalances race with replies and claims. */
     @Test
-    void twoMembersThatComeAndGoHandleEachEventOnceAndInOrder() throws SQLException {
+    void handlesEventsOnceAndInOrderDespiteRebalances() throws SQLException {
         int keys = 10;
         int each = 25;
         List<UUID> ids = new ArrayList<>();
@@ -264,7 +263,7 @@ class SubscriptionsTest {
             }
         }
         try (CommandExecutor last = second) {
-            awaitUntil("all are handled", () -> completed(ids) == ids.size());
+            awaitUntil("all events are handled", () -> completed(ids) == ids.size());
             awaitUntil("the last member is ready", () -> last.health().isReady());
         }
         List<Integer> inOrder = IntStream.rangeClosed(1, each).boxed().toList();
@@ -278,10 +277,10 @@ class SubscriptionsTest {
                         .count());
     }
 
-    /** Killed at any point: before the claim, in the handler, between stamp and answer, between answer and offset. */
+    /** A kill may come before the claim, in the handler, between stamp and reply, or between reply and offset commit. */
     @Test
     @Tag("ci")
-    void throughKillsOfAMember(@TempDir Path directory) throws Exception {
+    void handlesEventsOnceAndInOrderDespiteExecutorKills(@TempDir Path directory) throws Exception {
         int keys = 6;
         int each = 20;
         List<UUID> ids = app.transact(connection -> {
@@ -306,23 +305,23 @@ class SubscriptionsTest {
         } finally {
             executor = member(METERS);
         }
-        awaitUntil("all are handled", () -> completed(ids) == ids.size());
+        awaitUntil("all events are handled", () -> completed(ids) == ids.size());
 
         List<Integer> inOrder = IntStream.rangeClosed(1, each).boxed().toList();
         for (int key = 0; key < keys; key++) {
             assertThat(app.effectsOf("killed-" + key)).as("key %d", key).isEqualTo(inOrder);
         }
         assertThat(app.number("SELECT sum(attempts) FROM tailrace.delivery WHERE ordering_key LIKE 'killed-%'"))
-                .as("what was killed has used none, but for a suspect that ran when the second one was killed")
+                .as("kills use no attempts, except for a crash suspect that is killed again")
                 .isBetween((long) each, each + 1L);
     }
 
     @Test
-    void whatItDoesNotSubscribeToIsNotItsOwn() throws SQLException {
+    void ignoresUnsubscribedEvents() throws SQLException {
         UUID other = app.transact(connection -> publish(connection, "shop.other", "o", "{\"n\":1}"));
         UUID own = app.transact(connection -> publish(connection, "shop.order", "o", "{\"n\":2}"));
 
-        awaitUntil("the later one is handled", () -> completed(List.of(own)) == 1);
+        awaitUntil("the later event is handled", () -> completed(List.of(own)) == 1);
         assertThat(completed(List.of(other))).isZero();
         assertThat(app.effectsOf("o")).containsExactly(2);
     }
@@ -338,7 +337,7 @@ class SubscriptionsTest {
         return member;
     }
 
-    /** Of all names. */
+    /** Counts the records that were skipped as already finished, over all event names. */
     private static double settled() {
         return METERS
                 .find("tailrace.executor.processed")
@@ -353,7 +352,7 @@ class SubscriptionsTest {
     private static DeadLetter awaitLetter(UUID id) {
         Selection selected = Selection.ofRows(Set.of(id.toString()));
         List<DeadLetter> found = new ArrayList<>();
-        awaitUntil("it is a dead letter", () -> {
+        awaitUntil("the dead letter exists", () -> {
             found.addAll(pipeline.deadLetters().list(BILLING, selected));
             return !found.isEmpty();
         });

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Topics, patterns and offsets change while a subscription runs or is stopped. */
+/** Tests a subscription whose topics, event patterns or offsets change while it runs or is stopped. */
 @RealParts
 class TopicChangesTest {
 
@@ -71,7 +71,7 @@ class TopicChangesTest {
         awaitHandled(1, 2);
 
         stopExecutors();
-        // Slow, so that a new partition would overtake them.
+        // Slow events, which those in a new partition would overtake if it were read too early.
         pipeline.stack()
                 .execute(
                         "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) SELECT 'sales.order', 'k' || k,"
@@ -157,7 +157,7 @@ class TopicChangesTest {
 
     @Test
     @Tag("long")
-    void ownTopicsThatNoGroupReadsMayGrow() throws Exception {
+    void toleratesAddedPartitionsOnTopicsWithoutConsumerGroup() throws Exception {
         Topics topics = pipeline.topics();
         String letters = topics.deadLetters(Topics.EVENTS);
         for (String topic : List.of(letters, topics.auditFeed(), topics.operations(), topics.positions())) {
@@ -183,7 +183,7 @@ class TopicChangesTest {
         pipeline.start(Stage.ROUTER);
     }
 
-    /** Restarts the router, whose producer would notice the partitions only after minutes. */
+    /** Also restarts the router, whose producer would notice the new partitions only after minutes. */
     private void raise(String topic, int partitions) throws Exception {
         admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
                 .all()

@@ -25,8 +25,8 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plain consumer that reads some topics from their beginning for as long as the test runs, as {@code read_committed}, and keeps what
- * it sees. Topics that come into being later are found. Thread-safe.
+ * Collects the committed records of some topics in a background thread, from their beginning. Also finds topics that
+ * are created later. Thread-safe.
  */
 final class Witness implements AutoCloseable {
 
@@ -52,7 +52,7 @@ final class Witness implements AutoCloseable {
         return new Witness(stack, Set.of(topics)::contains);
     }
 
-    /** One record, in the order of reading: within a partition, that of its offsets. */
+    /** A consumed record with key, value and headers as text. */
     record Sighting(
             String topic,
             int partition,
@@ -69,7 +69,7 @@ final class Witness implements AutoCloseable {
             return headers.getOrDefault(name, "");
         }
 
-        /** Epoch and offset of the row in its raw topic. */
+        /** Returns the row's epoch and raw-topic offset, packed into one comparable number. */
         long seq() {
             String seq = header("tailrace-seq");
             int colon = seq.indexOf(':');
@@ -81,11 +81,11 @@ final class Witness implements AutoCloseable {
         }
     }
 
-    /** All so far. */
+    /** Returns all records so far. Those of one partition are in offset order. */
     List<Sighting> seen() {
         RuntimeException e = failed;
         if (e != null) {
-            throw new IllegalStateException("the witness failed", e);
+            throw new IllegalStateException("The background consumer failed", e);
         }
         synchronized (seen) {
             return List.copyOf(seen);
@@ -98,12 +98,12 @@ final class Witness implements AutoCloseable {
         }
     }
 
-    /** Those of a key. */
+    /** Returns the records with this key. */
     List<Sighting> of(String key) {
         return seen().stream().filter(each -> key.equals(each.key())).toList();
     }
 
-    /** Waits until each of these rows was seen, at least once. */
+    /** Waits until each of these rows has arrived at least once. */
     void awaitRows(Collection<UUID> ids) {
         Set<String> missing = ids.stream().map(UUID::toString).collect(Collectors.toCollection(HashSet::new));
         await("all of " + ids.size() + " rows")
@@ -115,12 +115,10 @@ final class Witness implements AutoCloseable {
                 });
     }
 
-    /** Waits until so many records were seen. */
     void awaitCount(int count) {
         await(count + " records").pollInterval(POLL).atMost(PATIENCE).until(() -> count() >= count);
     }
 
-    /** Waits for a record. */
     Sighting await1(String what, Predicate<Sighting> condition) {
         await(what)
                 .pollInterval(POLL)
@@ -171,17 +169,17 @@ final class Witness implements AutoCloseable {
                 }
             });
         } catch (TimeoutException brokerIsAway) {
-            return; // Tests take it away.
+            return; // Some tests stop the broker.
         }
         if (!found.equals(consumer.assignment())) {
-            // Positions of partitions that stay are kept.
+            // The consumer keeps its positions in partitions that stay assigned.
             consumer.assign(found);
         }
     }
 
     private void poll(KafkaConsumer<byte[], byte[]> consumer) {
         if (consumer.assignment().isEmpty()) {
-            LockSupport.parkNanos(POLL.toNanos()); // Until there is something to poll.
+            LockSupport.parkNanos(POLL.toNanos()); // No topic exists yet.
             return;
         }
         List<Sighting> fresh = new ArrayList<>();

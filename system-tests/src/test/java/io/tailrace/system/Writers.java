@@ -17,9 +17,11 @@ import java.util.function.IntSupplier;
 import org.postgresql.PGConnection;
 
 /**
- * Applications that write for as long as a test runs: transactions that interleave, some long, some taken back, with single inserts,
- * inserts of many rows and COPY. Each key belongs to one connection, so that the order of its commits is that of the numbers in its
- * payloads. They stay a bounded number of rows ahead of what was delivered, so that what is killed is always in the midst of it.
+ * Generates write load in background threads: interleaved transactions with single inserts, multi-row inserts, COPY and
+ * rollbacks.
+ *
+ * <p>Each key belongs to one connection, so its payload numbers follow commit order. The writers stay a bounded number
+ * of rows ahead of delivery, so that a kill always interrupts work in progress.
  */
 final class Writers implements AutoCloseable {
 
@@ -37,7 +39,7 @@ final class Writers implements AutoCloseable {
     private final Object gate = new Object();
     private volatile boolean ending;
 
-    /** @param delivered how many rows have arrived */
+    /** @param delivered supplies the number of rows delivered so far */
     Writers(Stack stack, IntSupplier delivered, long seed) {
         this.stack = stack;
         this.delivered = delivered;
@@ -55,12 +57,11 @@ final class Writers implements AutoCloseable {
         return this;
     }
 
-    /** Rows committed so far. */
     int committed() {
         return committed.get();
     }
 
-    /** Lets them end their transactions; returns the number of rows committed in all. */
+    /** Stops the writers after their current transactions and returns the total number of committed rows. */
     int finish() {
         close();
         Exception e = failed.get();
@@ -92,7 +93,8 @@ final class Writers implements AutoCloseable {
             one.setAutoCommit(false);
             other.setAutoCommit(false);
             while (!ending) {
-                // The longer one spans some of the other's; while we wait for deliveries it is open, also over a kill.
+                // The long transaction spans several short ones. It stays open while waiting for deliveries, and thus
+                // across kills.
                 int rows = write(one, writer + "a", random);
                 for (int i = random.nextInt(4); i >= 0; i--) {
                     int more = write(other, writer + "b", random);
@@ -107,7 +109,7 @@ final class Writers implements AutoCloseable {
         }
     }
 
-    /** Only a part of the rows of a transaction that is not taken back counts: those that a savepoint did not take. */
+    /** Writes rows and returns their number, excluding those rolled back to a savepoint. */
     private int write(Connection connection, String owner, Random random) throws SQLException, IOException {
         int rows = rows(connection, owner, random);
         if (random.nextInt(4) == 0) {
@@ -184,7 +186,7 @@ final class Writers implements AutoCloseable {
     private void waitForDeliveries() throws InterruptedException {
         synchronized (gate) {
             while (!ending && committed.get() - delivered.getAsInt() > MOST_AHEAD) {
-                gate.wait(20); // Looks again by itself: who delivers does not know us.
+                gate.wait(20); // Polls, because deliveries send no notification.
             }
         }
     }

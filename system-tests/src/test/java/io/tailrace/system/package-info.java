@@ -1,6 +1,4 @@
-/**
- * The pipeline as a whole, on real parts, and the rules that hold its modules apart.
- */
+/** End-to-end tests on real PostgreSQL and Kafka, and checks of the architecture, the manual and the deployment files. */
 @NullMarked
 package io.tailrace.system;
 

@@ -11,7 +11,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** The engine's real pre-flight on the real publication. Server, slot and topics are always healthy. */
+/**
+ * Runs the engine's start-up checks against the simulation's real publication. Server, slot and topics are always
+ * reported as healthy.
+ */
 public final class SimulatedPreflight {
 
     private static final TableNames TABLES = TableNames.DEFAULT;
@@ -29,7 +32,7 @@ public final class SimulatedPreflight {
         this.position = Position.seed("system", 1, owner.slot(), LSN);
     }
 
-    /** Why the engine is refused; empty if it continues. */
+    /** Returns the problems that stop the engine, or an empty list if it may continue. */
     public List<Problem> check(Connection connection) throws SQLException {
         SourceFacts facts = new SourceFacts(
                 "system",

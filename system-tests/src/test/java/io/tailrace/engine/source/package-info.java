@@ -1,4 +1,4 @@
-/** The engine's pre-flight as the simulation plays it: the publication is read in this package. */
+/** Gives the simulation access to the engine's package-private start-up checks. */
 @NullMarked
 package io.tailrace.engine.source;
 

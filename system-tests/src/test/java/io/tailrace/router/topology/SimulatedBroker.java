@@ -16,7 +16,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
-/** The faults of destination topics. The router learns of refused records only through its real {@link Refusals}. */
+/**
+ * Simulates destination topics that are unavailable or reject records. The router learns of rejected records only
+ * through its real {@link Refusals}.
+ */
 public final class SimulatedBroker implements Destinations {
 
     private final LongSupplier millis;
@@ -26,24 +29,24 @@ public final class SimulatedBroker implements Destinations {
     private Refusals refusals;
     private Refusals.Sender sender;
 
-    /** @param millis the true time */
+    /** @param millis the simulated time, without the router's clock skew */
     public SimulatedBroker(LongSupplier millis) {
         this.millis = millis;
         this.refusals = new Refusals(millis);
         this.sender = refusals.sender();
     }
 
-    /** The topic is visibly unavailable. */
+    /** Reports the topic as unavailable. */
     public void down(String topic) {
         down.add(topic);
     }
 
-    /** The topic looks writable and refuses every record. */
+    /** Makes the topic reject every record, although it is reported as writable. */
     public void forbid(String topic) {
         forbidden.add(topic);
     }
 
-    /** Every destination refuses the batch that contains this event. */
+    /** Makes every destination reject the batch that contains this event. */
     public void refuse(String id) {
         invalid.add(id);
     }
@@ -53,12 +56,12 @@ public final class SimulatedBroker implements Destinations {
         forbidden.remove(topic);
     }
 
-    /** The operator has mended the cause that the event's dead letter names. */
+    /** Accepts the event again, as if an operator had fixed the cause of its dead letter. */
     public void allow(String id) {
         invalid.remove(id);
     }
 
-    /** Ends the faults of topics. An invalid event stays invalid, so it must become a dead letter. */
+    /** Ends all topic faults. An invalid event stays invalid, so it must become a dead letter. */
     public void heal() {
         down.clear();
         forbidden.clear();
@@ -79,7 +82,7 @@ public final class SimulatedBroker implements Destinations {
         return refusals.of(record);
     }
 
-    /** A new router process knows no refusals. */
+    /** Clears the recorded refusals, which a router keeps only in memory. */
     void routerRestarts() {
         refusals = new Refusals(millis);
         sender = refusals.sender();
@@ -98,7 +101,7 @@ public final class SimulatedBroker implements Destinations {
         }
     }
 
-    /** The whole batch fails, and the next stream thread has a new producer. */
+    /** Fails the whole batch and replaces the producer, as a new stream thread would. */
     private RuntimeException failed(Sent cause, List<Sent> transaction, RuntimeException error) {
         for (Sent sent : sender.alone() ? List.of(cause) : transaction) {
             if (sent.topic().equals(cause.topic())) {

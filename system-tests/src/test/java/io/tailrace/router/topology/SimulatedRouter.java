@@ -54,30 +54,31 @@ import org.apache.kafka.streams.test.TestRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's real topology, one task of it, record by record and tick by tick. Each is a transaction: it commits, or the router dies of
- * it and begins anew with what had committed. In this package because the topology is put together here.
+ * Runs one task of the router's real topology in a {@link TopologyTestDriver}, one record or timer tick at a time.
+ *
+ * <p>Each call is one transaction. It either commits, or the router crashes and restarts from its committed state.
  */
 public final class SimulatedRouter implements AutoCloseable {
 
-    /** A subscription whose lanes it has. */
+    /** Name of the only subscription. */
     public static final String SUBSCRIPTION = "billing";
 
-    /** Of a changelog that says nothing else. */
+    /** Kafka's default for {@code delete.retention.ms}. */
     private static final long DEFAULT_TOMBSTONE_MILLIS = Duration.ofDays(1).toMillis();
 
     private static final Topics TOPICS = new Topics(new Namespace("shop"));
 
     private static final Pattern OF_SUBSCRIPTIONS = RouterTopology.retryOfSubscriptions(TOPICS);
 
-    /** No history reads them, and registering them is slow. */
+    /** Shared, because registering metrics is slow and no scenario reads them. */
     private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry());
 
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
     /**
-     * What an operator may have changed between two lives.
+     * Settings that an operator may change at a restart.
      *
-     * @param laneRows limit of a lane
+     * @param laneRows maximum number of rows in a lane
      * @param maxMessageBytes {@code topics.max-message-bytes}
      * @param atLeastOnce {@code router.guarantee}
      */
@@ -95,7 +96,7 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    /** The transaction was aborted; the router runs again, and what it was given comes again. */
+    /** Thrown when the router crashed and its transaction was aborted. The caller must supply the same input again. */
     public static final class Died extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -115,7 +116,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private @Nullable TopologyTestDriver driver;
     private StoreContents.@Nullable Directory old;
 
-    /** @param directory of its own */
+    /** @param directory state directory for this router alone */
     public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, Setup setup) {
         this.clock = clock;
         this.broker = broker;
@@ -142,7 +143,7 @@ public final class SimulatedRouter implements AutoCloseable {
         return compiled;
     }
 
-    /** Takes the next record of a topic. */
+    /** Processes one input record and returns the committed output. */
     public List<Sent> take(Sent record, long offset) {
         return commit(() -> pipe(record, offset));
     }
@@ -156,7 +157,7 @@ public final class SimulatedRouter implements AutoCloseable {
         return running;
     }
 
-    /** So much time has passed on its clock, and its timers get their chance. */
+    /** Advances the driver's wall clock, fires due timers and returns the committed output. */
     public List<Sent> tick(Duration passed) {
         return commit(() -> {
             TopologyTestDriver running = running();
@@ -165,7 +166,7 @@ public final class SimulatedRouter implements AutoCloseable {
         });
     }
 
-    /** Ends it between two transactions; it begins anew when it is next asked, perhaps with another setup. */
+    /** Stops the router between two transactions. It starts with the given settings on its next use. */
     public void restart(Setup next) {
         close();
         broker.routerRestarts();
@@ -176,13 +177,13 @@ public final class SimulatedRouter implements AutoCloseable {
         return setup;
     }
 
-    /** Another instance goes on with its tasks; its directory stays where it is. */
+    /** Hands the task to another instance and keeps a snapshot of the old instance's state directory. */
     public void leave() {
         restart(setup);
         old = stores.copy();
     }
 
-    /** The instance that had left gets its tasks back. */
+    /** Hands the task back to the old instance, whose state directory is now stale. */
     public void comeBack() {
         StoreContents.Directory left = old;
         if (left != null) {
@@ -199,7 +200,7 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    /** Dies while it writes, without a transaction: one changelog has its writes, the others have not. */
+    /** Processes a record without a transaction and crashes. Only the writes to the given store survive. */
     public void takeTorn(Sent record, long offset, String store) {
         try {
             pipe(record, offset);
@@ -210,7 +211,7 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    /** What stands in the stores of rows that wait. */
+    /** Returns the entry counts of the stores for waiting rows, or an empty string if all are empty. */
     public String waiting() {
         return Stream.of(RouterTopology.LANE_STORE, RouterTopology.PARKED_STORE, RouterTopology.DUE_STORE)
                 .filter(name -> stores.entries(name) > 0)
@@ -247,7 +248,7 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    /** What a broken task throws when it is closed says nothing new. */
+    /** Closes a failed task. An exception from closing only repeats the original failure. */
     private void abandon() {
         try {
             close();
@@ -303,7 +304,10 @@ public final class SimulatedRouter implements AutoCloseable {
         return sent;
     }
 
-    /** Each life of the driver counts from 0; the offset of a row is its place. */
+    /**
+     * Returns the driver's offset counter. Each new driver starts at 0, but offsets must continue because they order
+     * the rows.
+     */
     @SuppressWarnings("unchecked")
     private static AtomicLong offset(TopologyTestDriver running, String topic) {
         try {
@@ -314,7 +318,9 @@ public final class SimulatedRouter implements AutoCloseable {
             String source = OF_SUBSCRIPTIONS.matcher(topic).matches() ? OF_SUBSCRIPTIONS.pattern() : topic;
             return Objects.requireNonNull(byPartition.get(new TopicPartition(source, 0)), topic);
         } catch (ReflectiveOperationException changed) {
-            throw new IllegalStateException("the test driver of this release keeps its offsets elsewhere", changed);
+            throw new IllegalStateException(
+                    "TopologyTestDriver's offset field has changed; adapt this method to the new Kafka version",
+                    changed);
         }
     }
 

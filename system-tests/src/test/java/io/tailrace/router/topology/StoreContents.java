@@ -17,7 +17,7 @@ import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * The router's stores between two of its lives: what is on its disk, and what Kafka has in the changelogs. A write counts when its
+ * Keeps the simulated router's state stores and changelogs across restarts. A write becomes durable when its
  * transaction commits.
  */
 final class StoreContents implements Function<String, KeyValueBytesStoreSupplier> {
@@ -27,7 +27,7 @@ final class StoreContents implements Function<String, KeyValueBytesStoreSupplier
 
     private record Write(String store, Bytes key, Optional<byte[]> value) {}
 
-    /** Stores by name, as they stood when the router went away. */
+    /** Snapshot of a state directory: the stores by name, and the time in epoch milliseconds. */
     record Directory(Map<String, NavigableMap<Bytes, byte[]>> stores, long at) {}
 
     private final LongSupplier clock;
@@ -80,9 +80,10 @@ final class StoreContents implements Function<String, KeyValueBytesStoreSupplier
     }
 
     /**
-     * Starts on an old directory: Kafka Streams reads the changelogs from where that ends, and tombstones are no longer in them when their time is over.
+     * Restores the stores from a stale directory plus the changelogs, as Kafka Streams does. Expired tombstones are
+     * missing from the changelogs, so their keys reappear.
      *
-     * @param tombstoneMillis for how long a changelog keeps them
+     * @param tombstoneMillis retention time of tombstones
      */
     void startOn(Directory old, long tombstoneMillis) {
         long kept = clock.getAsLong() - tombstoneMillis;
@@ -118,7 +119,7 @@ final class StoreContents implements Function<String, KeyValueBytesStoreSupplier
         };
     }
 
-    /** A store that begins with what is on the disk, and whose writes are noted here. */
+    /** Wraps a store so that it loads the committed entries on init and tracks every write. */
     @SuppressWarnings("unchecked")
     private KeyValueStore<Bytes, byte[]> recorded(String name, KeyValueStore<Bytes, byte[]> store) {
         return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(

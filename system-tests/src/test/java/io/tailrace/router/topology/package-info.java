@@ -1,4 +1,4 @@
-/** The router's topology as the simulation plays it: it is put together in this package. */
+/** Runs the router's package-private topology for the simulation, with simulated stores and destinations. */
 @NullMarked
 package io.tailrace.router.topology;
 

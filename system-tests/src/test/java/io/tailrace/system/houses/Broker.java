@@ -24,7 +24,10 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Exit;
 import org.apache.kafka.tools.AclCommand;
 
-/** A broker in its own JVM. The parts log in with SCRAM; the test administers it through a second listener. */
+/**
+ * Runs the Kafka broker of a server setup in a child JVM. The parts log in with SCRAM; the test administers the broker
+ * through a second listener.
+ */
 final class Broker {
 
     private static final String SETTINGS = """

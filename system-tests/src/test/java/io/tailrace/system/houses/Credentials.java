@@ -7,7 +7,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 
-/** Passwords and certificates, made at run time. */
+/** Generates the password and TLS certificates of a server setup at run time. */
 final class Credentials {
 
     static final String PASSWORD = UUID.randomUUID().toString();

@@ -21,7 +21,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A PostgreSQL server with the database {@code shop}, whose owner is no superuser, and its PgBouncer if the house has one. */
+/**
+ * Runs the PostgreSQL server of a server setup, and its PgBouncer if it has one. The owner of the database {@code shop}
+ * is not a superuser.
+ */
 final class Database implements AutoCloseable {
 
     private static final String HARDENING = """
@@ -87,7 +90,7 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Applies the house's traits and the documented lines that precede the migration. */
+    /** Applies the setup's traits and the documented SQL that precedes the migration. */
     void prepare() throws Exception {
         requireLogins();
         server.createDatabase("shop");
@@ -153,7 +156,10 @@ final class Database implements AutoCloseable {
         return values;
     }
 
-    /** Leaves out the replication login that {@code status} tries and the operator is not meant to have. */
+    /**
+     * Returns the permission errors in the server log. Ignores the replication login that {@code status} tries, which
+     * the operator role is meant to lack.
+     */
     Stream<String> denials() throws IOException {
         return Pattern.compile("(permission denied|must be (owner|superuser))(?!.*(WAL sender|walsender)).*")
                 .matcher(log())

@@ -28,7 +28,10 @@ import java.util.List;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 
-/** The parts and the verbs in this JVM, each with its own role and principal. */
+/**
+ * Runs Tailrace's parts and CLI verbs against a server setup, each with its own database role and Kafka principal. All
+ * run in this JVM.
+ */
 final class Deployment implements AutoCloseable {
 
     private static final String CONFIG = """
@@ -99,7 +102,7 @@ final class Deployment implements AutoCloseable {
         start(new CommandExecutor(config(RightsPage.EXECUTOR), handlers, new SimpleMeterRegistry(), Clock.systemUTC()));
     }
 
-    /** Starts an upkeep that works every two seconds. */
+    /** Starts upkeep with an interval of two seconds. */
     Part startUpkeep(String retention) throws IOException {
         Path file = programs.write(
                 "upkeep.yml",
@@ -113,7 +116,7 @@ final class Deployment implements AutoCloseable {
                 Clock.systemUTC()));
     }
 
-    /** Trims as the router does, without waiting a day. */
+    /** Deletes consumed records from the router's topics, without the usual delay of a day. */
     void trim() {
         TailraceConfig config = config(RightsPage.ROUTER);
         try (Admin admin = Clients.admin(config.kafka());

@@ -3,7 +3,10 @@ package io.tailrace.system.houses;
 import java.util.Arrays;
 import java.util.List;
 
-/** A server setup. Every house has least rights, SCRAM logins, an authorizer, and no automatic topic creation by the broker. */
+/**
+ * A combination of PostgreSQL version, Kafka version and server traits that Tailrace is tested on. Every setup has
+ * minimal privileges, SCRAM logins, an authorizer, and no automatic topic creation by the broker.
+ */
 record House(String name, String postgres, String kafka, List<Trait> traits) {
 
     /** The version on the class path of the tests. */
@@ -26,7 +29,7 @@ record House(String name, String postgres, String kafka, List<Trait> traits) {
         return ALL.stream()
                 .filter(house -> house.name.equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("There is no house '" + name + "'. Choose from "
+                .orElseThrow(() -> new IllegalArgumentException("Unknown setup '" + name + "'. Choose from "
                         + ALL.stream().map(House::name).toList()));
     }
 

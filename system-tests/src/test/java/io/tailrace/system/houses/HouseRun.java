@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** One run of one house, and its row in the table. */
+/** Runs the workload on one server setup and formats the result as a table row. */
 final class HouseRun {
 
     private static final String ROW = "%-9s %-10s %-8s %4s %7s %7s %12s  %-7s  %s";
@@ -88,7 +88,7 @@ final class HouseRun {
     }
 
     private void failed(Throwable failure) {
-        LoggerFactory.getLogger(HouseRun.class).error("House {} failed", house.name(), failure);
+        LoggerFactory.getLogger(HouseRun.class).error("Setup {} failed", house.name(), failure);
         problems.add(failure.toString());
     }
 }

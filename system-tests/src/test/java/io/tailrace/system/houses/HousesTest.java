@@ -12,12 +12,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the houses that the property {@code houses} names, and prints one row for each. */
+/**
+ * Runs the workload on the server setups listed in the system property {@code houses}, and prints one result row for
+ * each.
+ */
 class HousesTest {
 
     @Test
     @Tag("ci")
-    void everyHouseRunsTheWorkloadWithTheDocumentedRights(@TempDir Path data) throws IOException {
+    void everySetupRunsWorkloadWithDocumentedRights(@TempDir Path data) throws IOException {
         Path logs = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "houses-");
         List<House> houses = House.select(System.getProperty("houses", "strict"));
         List<String> problems = new ArrayList<>();
@@ -34,7 +37,7 @@ class HousesTest {
     }
 
     @Test
-    void theTallySeesEachKindOfFault() {
+    void countsMissingDuplicateAndReorderedRows() {
         assertThat(Tally.of(Set.of("a/1", "a/2", "b/1", "b/2"), List.of("a/2", "b/1", "a/1", "b/1", "c/1")))
                 .isEqualTo(new Tally(4, 1, 2, 1));
     }

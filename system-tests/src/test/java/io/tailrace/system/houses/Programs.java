@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Finds and starts the programs of one house, and ends them on close. Each writes {@code <name>.log} in the house's directory. */
+/**
+ * Finds and starts the external programs of a server setup, and kills them on close. Each writes {@code <name>.log} in
+ * the setup's directory.
+ */
 final class Programs implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("houses.patience", 180));
 
-    /** A program is not available, so the house is not run. */
+    /** Thrown when a required program is not available, so the setup cannot run. */
     static final class Missing extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -69,11 +72,11 @@ final class Programs implements AutoCloseable {
                 .atMost(PATIENCE)
                 .until(() -> !process.isAlive() || log(name).contains(ready));
         if (!process.isAlive()) {
-            throw new IOException(name + " ended: " + log(name));
+            throw new IOException(name + " exited: " + log(name));
         }
     }
 
-    /** The jars of the house's broker and of its PostgreSQL. */
+    /** Resolves the jars of the setup's Kafka and PostgreSQL versions. */
     List<String> jars(House house) throws IOException, InterruptedException, Missing {
         if (house.kafka().equals(House.BUILT_IN)) {
             return ownClassPath();

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.server.policy.CreateTopicPolicy;
 
-/** Runs in the broker. Refuses topic settings that hosted clusters reserve for themselves. */
+/** A broker policy that rejects the topic settings that hosted Kafka clusters reserve for themselves. */
 public final class RefusingPolicy implements CreateTopicPolicy {
     @Override
     public void validate(RequestMetadata request) {

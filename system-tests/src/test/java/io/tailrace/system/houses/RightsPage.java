@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The names and code blocks of docs/run/rights.md. */
+/** Provides the role names and code blocks of docs/run/rights.md, so that tests run the documented grants. */
 final class RightsPage {
 
     static final String APPLICATION = "shop_app";

@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Compares what arrived with what was written. A row is {@code <key>/<number>}, and the numbers of a key ascend. */
+/**
+ * Counts missing, duplicate and out-of-order deliveries. A row is written as {@code <key>/<number>}, and the numbers of
+ * a key ascend.
+ */
 record Tally(int rows, int missing, int doubled, int outOfOrder) {
 
-    /** A row that should not have arrived at all counts as doubled. */
+    /** An unexpected row counts as a duplicate. */
     static Tally of(Set<String> expected, List<String> arrived) {
         Set<String> missing = new HashSet<>(expected);
         Map<String, Integer> highest = new HashMap<>();

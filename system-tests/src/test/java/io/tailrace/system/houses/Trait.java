@@ -1,6 +1,6 @@
 package io.tailrace.system.houses;
 
-/** A way in which a house differs from the others. */
+/** An optional feature of a tested server setup, such as TLS or a connection pooler. */
 enum Trait {
     TLS("TLS, client certificates"),
     RDS("rds_replication (simulated)"),

@@ -23,7 +23,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 
-/** The job that every house runs, from the first migration to the clean-up. */
+/** The scenario run on every server setup: migrate, deliver rows, use the operator verbs, and purge. */
 final class Workload {
 
     private static final List<String> CHANNELS = List.of("events", "commands", "billing");
@@ -54,7 +54,7 @@ final class Workload {
         replay();
         cancel();
         parts.stop(upkeep);
-        // The house that CI runs stays short.
+        // Skipped for the setup that CI runs, to keep it short.
         if (!house.kafka().equals(House.BUILT_IN)) {
             operate();
             migrate();
@@ -76,7 +76,7 @@ final class Workload {
         return Tally.of(expected, arrived);
     }
 
-    /** What the servers refused. A part may hide a refusal, so their logs are read. */
+    /** Returns the permission errors in the server logs. A part might not report them itself. */
     List<String> denials() throws IOException {
         return Stream.concat(database.denials(), broker.denials()).distinct().toList();
     }
@@ -219,7 +219,7 @@ final class Workload {
                 .pollInterval(Duration.ofMillis(400))
                 .atMost(Programs.PATIENCE)
                 .failFast(
-                        "a part has given up",
+                        "a part has failed",
                         () -> parts.health().stream().anyMatch(health -> health.state() == Health.State.FAILED))
                 .until(condition);
     }

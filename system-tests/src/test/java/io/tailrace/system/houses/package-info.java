@@ -1,4 +1,7 @@
-/** Runs one workload on several server setups, with the rights of docs/run/rights.md. No class here is thread-safe unless it says so. */
+/**
+ * Runs one workload on several server setups, with the rights of docs/run/rights.md. Classes are not thread-safe unless
+ * documented otherwise.
+ */
 @NullMarked
 package io.tailrace.system.houses;
 

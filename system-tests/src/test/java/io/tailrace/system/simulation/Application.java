@@ -16,7 +16,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 
-/** The application and its operators: whatever they do is a call of the database, and the model remembers what they wanted. */
+/**
+ * Simulates the application and its operators: performs their actions on the database and records the expected outcome
+ * of each row.
+ */
 final class Application {
 
     private static final Duration FOR_EVER = Duration.ofDays(36_500);
@@ -137,7 +140,10 @@ final class Application {
         }
     }
 
-    /** Executors do this every few seconds. An event that was held just now is left to the next call, so some time passes first. */
+    /**
+     * Dispatches the rows of resumed names, as executors do every few seconds. Time advances first, because the
+     * function skips events that were just paused.
+     */
     void wakeHeld() throws SQLException {
         world.pass(Duration.ofSeconds(3));
         world.database()
@@ -171,13 +177,13 @@ final class Application {
         return paused.contains(name) || (areEventsPaused && name.startsWith(Channel.HANDLED + "."));
     }
 
-    /** Whether the key of such a command stops at its dead letter. */
+    /** Whether a dead letter with this name stops its key. */
     boolean halts(String name) {
         return name.startsWith("run-h") || name.endsWith(Raw.HALTING);
     }
 
     Row row(UUID id) {
-        return Objects.requireNonNull(byId.get(id), () -> "nobody wrote " + id);
+        return Objects.requireNonNull(byId.get(id), () -> "Unknown row " + id);
     }
 
     Row row(Sent sent) {
@@ -188,7 +194,7 @@ final class Application {
         return rows.values();
     }
 
-    /** The database has forgotten these. */
+    /** Removes all other rows from the model, because a failover has lost them. */
     void keepOnly(Set<Row> known) {
         rows.values().removeIf(row -> !known.contains(row));
     }

@@ -23,20 +23,20 @@ import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What executors of commands and those of a subscription differ in.
+ * The table and topics that a simulated executor uses, either for commands or for the subscription.
  *
- * @param name {@code commands}, or that of the subscription
- * @param table in which its rows are claimed
- * @param source topic of rows that are due for the first time
+ * @param name {@code commands} or the subscription's name
+ * @param table the table in which rows are claimed
+ * @param source the topic on which rows first arrive
  */
 record Channel(String name, RowTable table, String source) {
 
-    /** The topic whose events a handler takes. */
+    /** The topic that the subscription reads. */
     static final String HANDLED = "c";
 
     private static final Topics TOPICS = SimulatedRouter.topics();
 
-    /** In real time, so long that no machine is too slow for it. */
+    /** Measured in real time, and long enough never to expire on a slow machine. */
     private static final Duration LIMIT = Duration.ofHours(1);
 
     static Channel ofCommands() {
@@ -61,7 +61,7 @@ record Channel(String name, RowTable table, String source) {
         return TOPICS.retry(name);
     }
 
-    /** Reads a record as the product's decoders do. */
+    /** Decodes a record as the real executor does. */
     DueRecord read(Sent sent, int partition, long offset) {
         boolean released = sent.topic().equals(redelivery());
         Headers headers = sent.headers();

@@ -15,19 +15,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What must be so at every moment, and what must be so in the end. */
+/** Records deliveries and dead letters during a simulation and throws {@link Violation} when a guarantee is broken. */
 final class Check {
 
     private final boolean mayDouble;
 
-    /** Rows whose effect has committed, or that were delivered, in that order. */
+    /** Delivered or completed rows, in the order in which they finished. */
     private final List<Row> done = new ArrayList<>();
 
     private final Map<String, Sent> letters = new TreeMap<>();
 
     private boolean hasForgotten;
 
-    /** @param mayDouble whether events may be delivered twice */
     Check(boolean mayDouble) {
         this.mayDouble = mayDouble;
     }
@@ -36,7 +35,7 @@ final class Check {
         row.effects++;
         done.add(row);
         if (row.effects > 1) {
-            throw new Violation(Promise.DONE_ONCE, row + " is done twice");
+            throw new Violation(Promise.DONE_ONCE, row + " was processed twice");
         }
     }
 
@@ -50,13 +49,13 @@ final class Check {
         return done;
     }
 
-    /** The database has forgotten what was done since. Events that were delivered stay delivered. */
+    /** Discards the command completions that a failover has lost. Delivered events stay delivered. */
     void goBack(List<Row> known) {
         hasForgotten = true;
         done.removeIf(row -> !row.isEvent() && !known.contains(row));
     }
 
-    /** A row was stamped: what is no failure of its own has used none of its attempts. */
+    /** Checks that a row has used no more attempts than it had failures. */
     void attempts(Row row, int stamped) {
         if (stamped > row.failures) {
             throw new Violation(
@@ -65,7 +64,7 @@ final class Check {
         }
     }
 
-    /** The router has given a row up. */
+    /** Checks that a lane overflow does not reject a row that never failed. */
     void buried(Row row, Reason reason) {
         boolean isInnocent = row.failures == 0 && !hasForgotten && !row.key.startsWith("h");
         if (isInnocent && reason == Reason.LANE_OVERFLOW) {
@@ -84,7 +83,7 @@ final class Check {
         }
     }
 
-    /** Rows of a key that nobody has moved are done in the order in which they committed. */
+    /** Checks that the rows of each key finished in commit order, except for legitimately reordered rows. */
     void order(Collection<Row> committed) {
         Map<Row, Integer> places = new HashMap<>();
         committed.forEach(row -> places.put(row, places.size()));
@@ -101,27 +100,27 @@ final class Check {
         });
     }
 
-    /** Whether the database has lost commits: what had been said of a death that it has forgotten stays until somebody looks at it. */
+    /** Whether a failover has happened. A dead letter may then outlive the row's dead status. */
     boolean hasForgotten() {
         return hasForgotten;
     }
 
-    /** Operators learn of a dead command by its dead letter. */
+    /** Checks that a dead command has a dead letter, which is how operators learn of it. */
     void hasLetter(Row command) {
         if (!letters.containsKey(SimulatedRouter.topics().deadLetters(Topics.COMMANDS) + " " + command.id)) {
             throw new Violation(Promise.DEAD_LETTER, command + " is dead and has no dead letter");
         }
     }
 
-    /** The letter of an event, which goes with this. */
+    /** Removes and returns the event's dead letter, or null if it has none. */
     @Nullable
     Sent takeLetter(Row event) {
         return letters.remove(SimulatedRouter.topics().deadLetters(event.channel()) + " " + event.id);
     }
 
     /**
-     * Nobody is left to replay them: every row is done. Of a row whose death the database has forgotten the letter stays until somebody replays
-     * it or its time is over.
+     * Checks that no dead letter remains once all rows are done. After a failover, one may remain until it is replayed
+     * or expires.
      */
     void noLetters() {
         if (!letters.isEmpty() && !hasForgotten) {

@@ -15,12 +15,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real database with the product's own functions, whose clock is set by the simulation and whose log is a table: what commits is in it, in
- * order, and what is rolled back is not.
+ * A session on a real PostgreSQL database with Tailrace's schema, a simulated clock and a simulated WAL. The WAL is a
+ * table, so it contains only committed entries, in order.
  */
 final class Database {
 
-    /** Stand before those of PostgreSQL in the search path of every function of the product. */
+    /**
+     * Creates the schema {@code sim}, whose functions shadow PostgreSQL's in the search path of every Tailrace
+     * function.
+     */
     private static final String[] SIMULATED = {
         "CREATE SCHEMA sim",
         clock("clock_timestamp", "VOLATILE"),
@@ -37,7 +40,7 @@ final class Database {
             RETURN '0/0';
         END $$
         """,
-        // Nobody does anything while a function waits: its time passes at once.
+        // The simulation has one thread, so a sleep only advances the clock.
         """
         CREATE FUNCTION sim.pg_sleep(seconds double precision) RETURNS text LANGUAGE sql VOLATILE AS $$
             SELECT set_config('sim.now', (sim.clock_timestamp() + seconds * interval '1 second')::text, false) $$
@@ -85,7 +88,7 @@ final class Database {
         """
     };
 
-    /** Upkeep finds rows in their physical order, which depends on earlier histories: its messages are sorted by id. */
+    /** Sorts upkeep's messages by id. Upkeep finds rows in physical order, which depends on earlier scenarios. */
     private static final String READ_LOG = """
             WITH read AS (DELETE FROM sim.log RETURNING *)
             SELECT * FROM read ORDER BY CASE WHEN content ->> 'act' = 'wake' THEN content ->> 'id' END, seq; COMMIT""";
@@ -97,14 +100,13 @@ final class Database {
     /** Dead row versions slow down every statement. */
     private static final int HISTORIES_PER_VACUUM = 50;
 
-    /** One entry of the log. */
     record Logged(long seq, long xid, String kind, String content) {}
 
     private final Connection connection;
     private @Nullable Instant told;
     private int cleared;
 
-    /** @param connection of this alone */
+    /** @param connection for the exclusive use of this object */
     Database(Connection connection) throws SQLException {
         this.connection = connection;
         execute(
@@ -121,16 +123,12 @@ final class Database {
                 + " RETURN current_setting('sim.now')::timestamptz";
     }
 
-    /**
-     * Makes the tables of the product and the simulated surroundings.
-     *
-     * @param owner of the tables
-     */
+    /** Creates Tailrace's schema and the simulated clock and WAL. */
     static void prepare(Connection connection, Ownership owner) throws SQLException {
         Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, owner);
         Schema.partitionOutbox(connection, TableNames.DEFAULT, owner);
         try (Statement statement = connection.createStatement()) {
-            // Without column lists, as every undone alteration leaves it.
+            // No column lists, which is also the state after undoing an alteration.
             statement.execute("ALTER PUBLICATION " + owner.publication()
                     + " SET TABLE tailrace.outbox, tailrace.internal_command");
             for (String sql : SIMULATED) {
@@ -139,10 +137,10 @@ final class Database {
         }
     }
 
-    /** The connection, in a transaction that its user ends. */
+    /** Sets the session's clock and returns the connection. The caller ends the transaction. */
     Connection at(Instant now) throws SQLException {
         if (!now.equals(told)) {
-            // One round trip; the setting is the session's, not the transaction's.
+            // Sets and commits in one round trip. The setting lasts for the session.
             try (PreparedStatement statement =
                     connection.prepareStatement("SELECT set_config('sim.now', ?, false); COMMIT")) {
                 statement.setString(1, now.toString());
@@ -153,29 +151,29 @@ final class Database {
         return connection;
     }
 
-    /** The same for statements that do not depend on the time. */
+    /** Returns the connection without setting the clock. */
     Connection anyTime() {
         return connection;
     }
 
-    /** A function may have waited: the clock of this session is ahead. */
+    /** Forces the next call to set the clock, which a simulated sleep may have advanced. */
     void tellTime() {
         told = null;
     }
 
-    /** Asks a function for one text, and commits. */
+    /** Runs a statement, commits, and returns the first value or null. */
     @Nullable
     String ask(Instant now, String sql, Object... arguments) throws SQLException {
         return askOnly(now, sql + "; COMMIT", arguments);
     }
 
-    /** Reads one text that does not depend on the time. */
+    /** Like {@link #ask}, for statements that do not depend on the time. */
     @Nullable
     String read(String sql) throws SQLException {
         return ask(told == null ? Instant.EPOCH : told, sql);
     }
 
-    /** The same, and the transaction goes on. */
+    /** Runs a statement without committing, and returns the first value or null. */
     @Nullable
     String askOnly(Instant now, String sql, Object... arguments) throws SQLException {
         try (PreparedStatement statement = at(now).prepareStatement(sql)) {
@@ -189,7 +187,7 @@ final class Database {
         }
     }
 
-    /** What has committed since the last call, in order. */
+    /** Removes and returns the WAL entries committed since the last call, in order. */
     List<Logged> log() throws SQLException {
         List<Logged> entries = new ArrayList<>();
         try (PreparedStatement statement = connection.prepareStatement(READ_LOG)) {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The log of the database, and the engine's way through it: what it skips after a crash is for its own {@link ResumeCursor} to say. */
+/**
+ * Simulates the engine reading an in-memory WAL. The real {@link ResumeCursor} decides which rows to skip after a
+ * crash.
+ */
 final class Engine {
 
     private static final long LSN_STEP = 8;
@@ -31,12 +34,12 @@ final class Engine {
         this.skips = skips;
     }
 
-    /** Stands for a recovery from the tables: skipped rows after the position are published. */
+    /** Simulates a recovery from the tables: skipped rows after the position are published. */
     void recover() {
         skipped.clear();
     }
 
-    /** A transaction has committed. Its rows share an LSN, as those of one statement do. */
+    /** Appends a committed transaction. Its rows share an LSN, as those of one statement do. */
     void commit(List<Sent> records) {
         long xid = lastCommit;
         long lsn = lastCommit + LSN_STEP;
@@ -46,7 +49,6 @@ final class Engine {
         lastCommit = commit;
     }
 
-    /** Entries of the log. */
     int written() {
         return log.size();
     }
@@ -55,13 +57,16 @@ final class Engine {
         return published == log.size();
     }
 
-    /** The database has lost everything behind this entry. Nothing of that was published: a standby has at least what the engine reads. */
+    /**
+     * Drops the WAL entries from this index on, as a failover does. Published entries are kept, because the standby has
+     * them.
+     */
     void lose(int from) {
         log.subList(Math.max(from, published), log.size()).clear();
         resume();
     }
 
-    /** What a standby has at least. */
+    /** Returns the number of published WAL entries, which a failover cannot lose. */
     int published() {
         return published;
     }
@@ -74,7 +79,7 @@ final class Engine {
         return batch;
     }
 
-    /** Takes rows and crashes before their transaction commits. */
+    /** Reads rows and crashes before their Kafka transaction commits. */
     void crash(int rows) {
         take(rows);
         resume();

@@ -30,19 +30,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executors, one look at a time: the claims, stamps and answers are the product's, on its own functions; when to ask for which stands here as in its
- * {@code Worker} and {@code Stamper}, without their threads.
+ * Simulates the executors of one channel, one record at a time. Claims, stamps and replies use the production code. The
+ * control flow mirrors the real workers, without their threads.
  */
 final class Executor {
 
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(600), 3);
 
-    /** What is due sooner is waited for and not answered. */
+    /** A row that is due sooner than this waits in the executor instead of returning to the router. */
     private static final long WAITED_FOR_MILLIS = 1_000;
 
     private static final ErrorTrail FAILURE = ErrorTrail.of("Failure", "as the history wants it");
 
-    /** What a look has come to: records that are finished, and what is said of them. */
+    /** The result of processing a record: the finished records and the replies to the router. */
     private record Look(List<DueRecord> finished, List<Sent> answers) {
         private static final Look AGAIN = new Look(List.of(), List.of());
     }
@@ -67,7 +67,7 @@ final class Executor {
         return open.containsKey(topic);
     }
 
-    /** The router has written a record for executors. */
+    /** Appends a record from the router to its topic. */
     void send(Sent sent) {
         Objects.requireNonNull(open.get(sent.topic())).append(sent, channel);
     }
@@ -88,10 +88,10 @@ final class Executor {
     }
 
     /**
-     * Looks at records, each topic in its order. One that steps back keeps back those of its key.
+     * Processes records in partition order. A record that must be retried blocks the later ones of its key.
      *
-     * @param end of the last look
-     * @return how many were finished
+     * @param end whether the executor crashes on the last record
+     * @return the number of records finished
      */
     int run(int records, End end) throws SQLException {
         int left = records;
@@ -108,7 +108,7 @@ final class Executor {
                 if (!blocked.contains(key) && topic.stream().anyMatch(each -> each.offset() == head.offset())) {
                     left--;
                     boolean isLast = left == 0;
-                    if (!look(head, topic, isLast ? end : End.WELL)) {
+                    if (!process(head, topic, isLast ? end : End.WELL)) {
                         left++;
                         blocked.add(key);
                     }
@@ -118,7 +118,7 @@ final class Executor {
         return records - left;
     }
 
-    private boolean look(DueRecord head, List<DueRecord> topic, End end) throws SQLException {
+    private boolean process(DueRecord head, List<DueRecord> topic, End end) throws SQLException {
         Connection connection = world.database().at(world.now());
         List<DueRecord> behind = topic.stream()
                 .filter(each -> each.offset() > head.offset()
@@ -174,9 +174,10 @@ final class Executor {
             case RUN -> {
                 return mine(connection, head, behind, claim);
             }
-            case EXPIRED -> throw new IllegalStateException("no handler is external here");
+            case EXPIRED ->
+                throw new IllegalStateException("Unexpected expired lease: the simulation has no external handlers");
         }
-        throw new IllegalStateException(claim.verdict() + " is new");
+        throw new IllegalStateException(claim.verdict() + " is not supported by the simulation");
     }
 
     private Look repeated(Connection connection, DueRecord head, List<DueRecord> behind, Claim claim)
@@ -193,7 +194,7 @@ final class Executor {
                     halts);
         }
         if (Answers.hasLeftItsPlace(head, row)) {
-            // Put off since: its lane is done with it.
+            // The row was rescheduled in the meantime and has left its lane.
             connection.rollback();
             return head.released() ? finished(head, Answers.left(head)) : new Look(List.of(head), List.of());
         }
@@ -205,7 +206,7 @@ final class Executor {
         return with(finished(head, Answers.repeated(head, claim)), followers);
     }
 
-    /** The row is ours: it is given up, waits for its name, or runs. */
+    /** Rejects, pauses or runs a successfully claimed row. */
     private Look mine(Connection connection, DueRecord head, List<DueRecord> behind, Claim claim) throws SQLException {
         Row row = row(head.row().id());
         if (head.row().bury()) {
@@ -225,7 +226,8 @@ final class Executor {
         if (outcome == '.') {
             world.things().ran(row);
             if (!table.completeAndCommit(connection, claim, false)) {
-                throw new IllegalStateException("the claim of " + row + " is lost, and nobody else is there");
+                throw new IllegalStateException(
+                        "the claim of " + row + " was lost although there is no other executor");
             }
             world.done(row);
             return done(head, claim);

@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The end of every history: all faults are over, an operator requeues what is dead, and time goes on until everything must be done. */
+/** Ends a simulated scenario: clears all faults, replays dead letters, advances time and checks that every row finishes. */
 final class Healing {
 
-    /** Longer than all waits of a row together, and much shorter than the faults of clocks. */
+    /** Longer than all retry delays of a row together, and much shorter than the simulated clock skew. */
     private static final Duration LONGEST = Duration.ofHours(4);
 
     private static final Duration UPKEEP = Duration.ofMinutes(15);
 
-    /** Each makes a row due. */
+    /** Each round makes at least one row due. */
     private static final int MOST_ROUNDS = 100;
 
     private static final Duration GRACE = Duration.ofDays(2);
@@ -100,7 +100,7 @@ final class Healing {
         }
     }
 
-    /** Upkeep cannot find an event whose first stamp is lost. Its lane asks again within a day. */
+    /** Upkeep cannot find an event whose first stamp was lost. The router dispatches it again within a day. */
     private Duration limit(List<Pending> due) {
         boolean onlyEvents = due.stream().allMatch(each -> each.row().isEvent());
         return onlyEvents && world.check().hasForgotten() ? LONGEST.plusDays(1) : LONGEST;
@@ -120,7 +120,7 @@ final class Healing {
         return due;
     }
 
-    /** When the next row is due that is not yet; one that waits until it is told runs now. */
+    /** Returns the next due time, or null if no command is pending. A command scheduled for infinity is made due now. */
     private @Nullable Instant nextDue() throws SQLException {
         Instant next = null;
         for (Pending each : pending()) {
@@ -164,14 +164,14 @@ final class Healing {
         return pending;
     }
 
-    /** Every row is done: what still stands in a store stands there for nobody. */
+    /** Checks that the router's stores drain. All rows are done, so any remaining entry is a leak. */
     private void empty() throws SQLException {
         Instant limit = world.now().plus(GRACE);
         while (!world.router().waiting().isEmpty()) {
             if (world.now().isAfter(limit)) {
                 throw new Violation(
                         Promise.NOTHING_LEFT,
-                        "every row is done, and in the router's stores stand "
+                        "all rows are done, but the router's stores still contain "
                                 + world.router().waiting());
             }
             world.pass(Duration.ofHours(1));

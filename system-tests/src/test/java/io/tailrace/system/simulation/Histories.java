@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Makes histories, one of each seed. Each takes only some kinds of steps: what two of them bring about together is lost when all kinds are in every
- * history.
+ * Generates a random simulation scenario from a seed. Each scenario uses only some kinds of steps, because interactions
+ * between two kinds rarely show when all are mixed.
  */
 final class Histories {
 
@@ -26,7 +26,7 @@ final class Histories {
             Duration.ofDays(2),
             Duration.ofDays(30));
 
-    /** What follows a dot happens when a failover has lost the run that went well. */
+    /** Handler outcomes, one letter per run. Letters after a dot apply when a failover has lost the successful run. */
     private static final String[] SCRIPTS = {"", "", "F", "FF", "U", "UU", "R", "FFF", "F.F", "U.R", "RF"};
 
     private static final Duration FOR_EVER = Duration.ofDays(36_500);

@@ -11,10 +11,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Steps in their order. As text it has one step a line: the name of the step and its values, as in {@code Command c1 k1 PT0S F}; an empty
- * text is {@code -}.
+ * A sequence of simulation steps and the router settings to run them with.
  *
- * @param laneRows limit of a lane
+ * <p>The text form has one step per line: the record's name and its values, as in {@code Command c1 k1 PT0S F}. An
+ * empty string is written as {@code -}.
+ *
+ * @param laneRows maximum number of rows in a lane
  * @param atLeastOnce {@code router.guarantee}
  */
 record History(int laneRows, boolean atLeastOnce, List<Step> steps) {
@@ -33,7 +35,7 @@ record History(int laneRows, boolean atLeastOnce, List<Step> steps) {
         return steps.stream().filter(kind::isInstance).count();
     }
 
-    /** Reads {@link #toString()}. */
+    /** Parses the output of {@link #toString()}. */
     static History parse(String text) {
         List<String> lines =
                 text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
@@ -49,7 +51,7 @@ record History(int laneRows, boolean atLeastOnce, List<Step> steps) {
         Class<?> type = Arrays.stream(Step.class.getPermittedSubclasses())
                 .filter(each -> each.getSimpleName().equals(words[0]))
                 .findAny()
-                .orElseThrow(() -> new IllegalArgumentException("there is no step " + words[0]));
+                .orElseThrow(() -> new IllegalArgumentException("Unknown step " + words[0]));
         RecordComponent[] parts = type.getRecordComponents();
         Object[] values = new Object[parts.length];
         for (int i = 0; i < parts.length; i++) {

@@ -8,12 +8,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Histories that must go on to end well, each as the simulation prints it. */
+/** Runs fixed simulation scenarios as regression tests. Each is in the text form that a failed simulation prints. */
 @RealParts
 class KnownHistoriesTest {
 
     private static final Map<String, String> HISTORIES = Map.ofEntries(
-            Map.entry("answers that are lost or said twice, while a key waits", """
+            Map.entry("lost and duplicate replies while a key is blocked", """
                     lanes 1000 exactly-once
                     Command r1 k1 PT0S FF
                     Command r2 k1 PT0S -
@@ -26,7 +26,7 @@ class KnownHistoriesTest {
                     RestartRouter
                     Pass PT1M
                     """),
-            Map.entry("a destination that is away for longer than all waits", """
+            Map.entry("a destination outage longer than all retry delays", """
                     lanes 3 exactly-once
                     Down a
                     Event r1 k1 a -
@@ -46,13 +46,13 @@ class KnownHistoriesTest {
                     Event r3 k1 a -
                     Publish 0 3
                     """),
-            Map.entry("a command that waits until it is told, or was cancelled long before its time", """
+            Map.entry("a command scheduled for infinity, and one cancelled long before it is due", """
                     lanes 1000 exactly-once
                     Command r1 k2 PT876000H -
                     Command r2 k2 PT720H UU
                     Cancel r2
                     """),
-            Map.entry("a record that waits and is larger than the lowered limit", """
+            Map.entry("a waiting record that exceeds the lowered size limit", """
                     lanes 3 exactly-once
                     Large r1 k2 PT5S
                     Pause k2
@@ -130,7 +130,7 @@ class KnownHistoriesTest {
                     Work
                     Failover 1
                     """),
-            Map.entry("a router that comes back after its tombstones are gone", """
+            Map.entry("a router that returns after its tombstones have expired", """
                     lanes 1000 exactly-once
                     Down a
                     Event r1 k1 a -
@@ -154,7 +154,7 @@ class KnownHistoriesTest {
                     Pass PT1M
                     Work
                     """),
-            Map.entry("a command that is put off after a failover has lost its place", """
+            Map.entry("a command rescheduled after a failover has lost its place", """
                     lanes 1000 exactly-once
                     Command r1 k1 PT0S FF
                     Work
@@ -162,7 +162,7 @@ class KnownHistoriesTest {
                     Reschedule r1 PT720H
                     Command r2 k1 PT0S UU
                     """),
-            Map.entry("the same command, when it is then to run at once", """
+            Map.entry("a command rescheduled after a failover and then run immediately", """
                     lanes 1000 exactly-once
                     Command r1 k1 PT0S FF
                     Work
@@ -173,7 +173,7 @@ class KnownHistoriesTest {
                     Work
                     RunNow r1
                     """),
-            Map.entry("a command that is cancelled after a failover has lost its death", """
+            Map.entry("a command cancelled after a failover has lost its dead status", """
                     lanes 1000 exactly-once
                     Command r1 h1 PT0S R
                     Work
@@ -186,33 +186,33 @@ class KnownHistoriesTest {
                     Event r1 k1 a -
                     Recover
                     """),
-            Map.entry("a partition of the outbox that comes and goes", """
+            Map.entry("an outbox partition that is created and dropped", """
                     lanes 1000 exactly-once
                     Alter NEW_PARTITION
                     Event r1 k1 a -
                     Work
                     Recover
                     """),
-            Map.entry("a command that waits behind another one and is put off", """
+            Map.entry("a blocked command that is rescheduled", """
                     lanes 1000 exactly-once
                     Command r1 k2 PT0S UU
                     Command r2 k2 PT0S U
                     Work
                     Reschedule r2 PT1M
                     """),
-            Map.entry("a command that waits in line and is put off", """
+            Map.entry("a retrying command that is rescheduled", """
                     lanes 1000 exactly-once
                     Command r1 h1 PT0S FF
                     Work
                     Reschedule r1 PT720H
                     Command r2 h1 PT0S FFF
                     """),
-            Map.entry("changes while their command runs, and before they commit", """
+            Map.entry("deduplicated commands scheduled during a run and with a late commit", """
                     lanes 1000 exactly-once
                     Change t0 LATER
                     Change t0 DURING_RUN
                     """),
-            Map.entry("a lane that a crash without a transaction has torn", """
+            Map.entry("a lane left partly written by a crash in at-least-once mode", """
                     lanes 1000 at-least-once
                     Command r1 k1 PT0S U
                     Command r2 k1 PT0S -

@@ -14,7 +14,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 
-/** A topic that executors read. The real {@link PartitionBarriers} decide when an added partition may be read. */
+/**
+ * An in-memory partitioned topic that simulated executors read. The real {@link PartitionBarriers} decide when an added
+ * partition may be read.
+ */
 final class Partitions {
 
     private static final int MOST = 12;
@@ -59,7 +62,7 @@ final class Partitions {
         return readable;
     }
 
-    /** The executor has died; its successor knows only the committed offsets. */
+    /** Simulates an executor crash: the successor knows only the committed offsets. */
     void reassign() {
         barriers.clear();
     }

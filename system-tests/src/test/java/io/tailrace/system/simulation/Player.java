@@ -12,14 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Plays histories one after the other on a database of its own, and finds the shortest that still fails. For one thread. */
+/** Runs simulation scenarios on a dedicated database and shrinks those that fail. Not thread-safe. */
 final class Player implements AutoCloseable {
 
     private final World.Sessions sessions;
     private final List<Connection> connections = new ArrayList<>();
     private final Path directory;
 
-    /** Over an empty database. */
+    /** The database must be empty. */
     Player(String url, String name) throws SQLException, IOException {
         Ownership owner = Ownership.of(new Namespace("shop"), name);
         try (Connection connection = DriverManager.getConnection(url)) {
@@ -35,7 +35,7 @@ final class Player implements AutoCloseable {
         return new Database(connection);
     }
 
-    /** The promise that it breaks, null if it breaks none. */
+    /** Runs a scenario and returns the first violation, or null if there is none. */
     @Nullable
     Violation play(History history) throws SQLException {
         try (World world = new World(history, sessions, directory)) {
@@ -49,7 +49,7 @@ final class Player implements AutoCloseable {
         }
     }
 
-    /** Leaves out steps, many at once and then one by one, as long as the same promise is broken. */
+    /** Removes steps in ever smaller chunks, as long as the same guarantee is still violated. */
     History shortest(History failing, Violation.Promise promise) throws SQLException {
         History shortest = failing;
         for (int size = Math.max(1, failing.steps().size() / 2); size > 0; ) {

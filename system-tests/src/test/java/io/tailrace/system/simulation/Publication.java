@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real publication and the partitions of the outbox, as an administrator alters them. The operator runs a recovery only if the engine is
- * refused, so rows that are skipped unnoticed count as lost.
+ * Simulates an administrator who alters the real publication or the partitions of the outbox. The operator runs a
+ * recovery only if the engine refuses to continue, so rows that are skipped unnoticed count as lost.
  */
 final class Publication {
 
@@ -115,7 +115,9 @@ final class Publication {
             problems = preflight.check(database.anyTime());
         }
         if (!problems.isEmpty() && !wasIncomplete) {
-            throw new Violation(Promise.DONE_IN_TIME, "the engine is refused without a cause: " + problems);
+            throw new Violation(
+                    Promise.DONE_IN_TIME,
+                    "the engine refuses to continue although the publication was always complete: " + problems);
         }
         return !problems.isEmpty();
     }

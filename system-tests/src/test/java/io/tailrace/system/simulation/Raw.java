@@ -12,12 +12,12 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.Sent;
 
-/** Raw records as the engine writes them. */
+/** Builds raw-topic records for the simulation, in the engine's format. */
 final class Raw {
 
     static final String SOURCE = "shop/shop";
 
-    /** Ends the names of events at whose dead letters a key stops. */
+    /** Name suffix of events whose dead letters stop their key. */
     static final String HALTING = ".halting";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -26,7 +26,7 @@ final class Raw {
 
     private static final Bytes PAYLOAD = Bytes.utf8("{}");
 
-    /** Stands for a large payload in the table, where its size only costs time. */
+    /** Placeholder for a large payload. Storing the real one in the table would only cost time. */
     static final String LARGE = "\"large\"";
 
     private static final Bytes LARGE_PAYLOAD = Bytes.utf8("\"" + "x".repeat(150_000) + "\"");
@@ -44,7 +44,7 @@ final class Raw {
         return new Sent(TOPICS.rawEvents(), Bytes.utf8(row.key), PAYLOAD, headers);
     }
 
-    /** A command that was inserted, or word of one that was changed. */
+    /** Builds the record for an inserted command or a control message. */
     static Sent command(Database.Logged logged) {
         JsonNode row;
         try {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The routes that the operator has configured: the topic for each first segment of an event's name. */
+/**
+ * Holds the simulated router's routes and checks deliveries against them. A route maps the first segment of an event
+ * name to a topic.
+ */
 final class Routing {
 
     private static final Map<String, String> INITIAL = Map.of("a", "a", "b", "b", Channel.HANDLED, Channel.HANDLED);
@@ -37,7 +40,7 @@ final class Routing {
         reload();
     }
 
-    /** Every event has a route again. */
+    /** Restores the routes that were removed. */
     void heal() {
         if (targets.size() < INITIAL.size()) {
             INITIAL.forEach(targets::putIfAbsent);
@@ -45,7 +48,7 @@ final class Routing {
         }
     }
 
-    /** An event follows the routes in force when it is delivered, however long it has waited. */
+    /** Checks that an event followed the routes in force at its delivery, however long it has waited. */
     void check(Row event, String deliveredTo) {
         if (!deliveredTo.equals(topic(targets.getOrDefault(event.topic, "")))) {
             throw new Violation(

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What the model knows of a row: what was wanted of it, and what has become of it. */
+/** The simulation's model of one event or command: its scripted handler outcomes and its progress so far. */
 final class Row {
 
     final String name;
@@ -19,13 +19,13 @@ final class Row {
     /** Runs so far; each takes the next letter of the script. */
     int runs;
 
-    /** Failures since it had a new budget. */
+    /** Failures since the attempts were last reset. */
     int failures;
 
-    /** Times that it was delivered, or that its effect has committed. */
+    /** Number of deliveries or committed handler runs. */
     int effects;
 
-    /** Where it goes, if it is an event. */
+    /** The event's topic; empty for a command. */
     String topic = "";
 
     @Nullable
@@ -33,7 +33,7 @@ final class Row {
 
     boolean cancelled;
 
-    /** An operator, the application or a failover has taken it out of its order. */
+    /** Whether an operator, the application or a failover has legitimately changed the row's order. */
     boolean moved;
 
     Row(String name, UUID id, String key, String script) {
@@ -43,7 +43,7 @@ final class Row {
         this.script = script;
     }
 
-    /** What the next run comes to: a letter of the script, or {@code .} when it goes well. */
+    /** Consumes the next letter of the script. {@code .} means success. */
     char run() {
         char letter = runs < script.length() ? script.charAt(runs) : '.';
         runs++;
@@ -54,24 +54,24 @@ final class Row {
         return !topic.isEmpty();
     }
 
-    /** Whose dead letter this event would be: the subscription's or the router's. */
+    /** Returns the channel that would hold this event's dead letter. */
     String channel() {
         return topic.equals(SimulatedRouter.SUBSCRIPTION) ? topic : Topics.EVENTS;
     }
 
-    /** Whether its effect is a commit of the database. */
+    /** Whether a handler processes the row, so that a failover can lose its effect. */
     boolean isExecuted() {
         return !isEvent() || topic.equals(SimulatedRouter.SUBSCRIPTION);
     }
 
-    /** The same in every run: ids decide the order of rows that are due together. */
+    /** Derives a reproducible id, because ids order the rows that are due at the same time. */
     static UUID idOf(String name) {
         return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** What the handler of a subscription makes of this event. */
+    /** Returns the row that tracks the subscription's handling of this event. */
     Row handled() {
-        return Objects.requireNonNull(handler, () -> name + " is for no handler");
+        return Objects.requireNonNull(handler, () -> name + " has no subscription");
     }
 
     @Override

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Plays generated histories. {@code -Dsimulation.seed=N} sets the first seed. */
+/** Runs generated fault scenarios and checks the delivery guarantees. {@code -Dsimulation.seed=N} sets the first seed. */
 @RealParts
 class SimulationTest {
 
@@ -20,11 +20,11 @@ class SimulationTest {
 
     private static final Duration TIME = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 
-    /** The same histories with the same results in each build. */
+    /** Deterministic: every build runs the same scenarios. */
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @Tag("ci")
-    void fixedHistoriesBreakNoPromise(Stack stack) throws Exception {
+    void fixedSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long first = Long.getLong("simulation.seed", 1);
         try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
             for (int i = 0; i < HISTORIES; i++) {
@@ -36,7 +36,7 @@ class SimulationTest {
     @Test
     @Tag("long")
     @Timeout(value = 30, unit = TimeUnit.DAYS)
-    void randomHistoriesBreakNoPromise(Stack stack) throws Exception {
+    void randomSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long seed = Long.getLong("simulation.seed", new SplittableRandom().nextLong(Long.MAX_VALUE / 2));
         try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
             long end = System.nanoTime() + TIME.toNanos();
@@ -56,7 +56,7 @@ class SimulationTest {
         }
         if (broken != null) {
             History shortest = player.shortest(history, broken.promise());
-            fail("-Dsimulation.seed=%d: %s%nThe shortest history:%n%s", seed, broken.getMessage(), shortest);
+            fail("-Dsimulation.seed=%d: %s%nShortest failing scenario:%n%s", seed, broken.getMessage(), shortest);
         }
     }
 }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A standby that may lack the last commits. It has at least what the engine has published, since the slot is synchronized. What the model knows of the
- * rows goes back with them.
+ * Simulates a failover to a PostgreSQL standby that lacks the latest commits. The slot is synchronized, so the standby
+ * has everything that the engine has published. The model is rolled back together with the tables.
  */
 final class Standby {
 
@@ -31,7 +31,7 @@ final class Standby {
     private long failovers;
     private final List<Commit> commits = new ArrayList<>();
 
-    /** @param failovers in the history; after the last one nothing is copied */
+    /** @param failovers number of failovers in the scenario; no snapshots are taken after the last one */
     Standby(World world, long failovers) {
         this.world = world;
         this.failovers = failovers;
@@ -53,7 +53,10 @@ final class Standby {
         }
     }
 
-    /** The next commit is never lost. Tailrace cannot repeat an event whose completion is lost: its offset is committed. */
+    /**
+     * Ensures that no failover loses the next commit. Tailrace cannot repeat an event whose completion is lost, because
+     * its offset is committed.
+     */
     void catchUp() {
         commits.clear();
     }

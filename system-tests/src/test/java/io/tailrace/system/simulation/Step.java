@@ -3,17 +3,23 @@ package io.tailrace.system.simulation;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** One step of a history. Rows are named, so that a step still means the same when others before it are left out. */
+/**
+ * One action or fault in a simulation scenario. Steps refer to rows by name, so they keep their meaning when shrinking
+ * removes earlier steps.
+ *
+ * <p>{@link History} parses steps by the names of these records and enum constants.
+ */
 sealed interface Step {
 
-    /** Does it. What speaks of a row that is not there does nothing. */
+    /** Performs the step. A step that refers to an unknown row does nothing. */
     void in(World world) throws SQLException;
 
     /**
      * The application inserts a command.
      *
-     * @param after when it is to run; a hundred years stand for {@code infinity}
-     * @param script what its runs come to before one goes well, a letter each: F fails, U finds its dependency away, R is rejected
+     * @param after delay until it is due; a hundred years mean {@code infinity}
+     * @param script outcomes before the first success, one letter per run: F failure, U unavailable dependency, R
+     *     rejection
      */
     record Command(String row, String key, Duration after, String script) implements Step {
         @Override
@@ -22,7 +28,7 @@ sealed interface Step {
         }
     }
 
-    /** A command whose payload is larger than {@link Lower} allows. */
+    /** The application inserts a command whose payload exceeds the limit that {@link Lower} sets. */
     record Large(String row, String key, Duration after) implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -33,8 +39,8 @@ sealed interface Step {
     /**
      * The application inserts an event.
      *
-     * @param topic {@code a}, {@code b} or {@code c}; what is in {@code c} is handled
-     * @param script of the handler, as of a command
+     * @param topic {@code a}, {@code b} or {@code c}; the subscription reads {@code c}
+     * @param script handler outcomes, as in {@link Command}
      */
     record Event(String row, String key, String topic, String script) implements Step {
         @Override
@@ -85,7 +91,7 @@ sealed interface Step {
         }
     }
 
-    /** An operator pauses the commands of a key: each key has a name of its own. */
+    /** An operator pauses the commands of a key. Each key has its own command name. */
     record Pause(String key) implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -116,16 +122,16 @@ sealed interface Step {
         }
     }
 
-    /** The application changes a thing and schedules, under one {@code dedup_key}, the command that copies it. */
+    /** The application updates an entity and schedules a deduplicated command that copies it. */
     record Change(String thing, Moment commits) implements Step {
 
-        /** What executors do in the meantime. */
+        /** When the update commits, relative to the executors' work. */
         enum Moment {
-            /** Nothing. */
+            /** Immediately. */
             AT_ONCE,
-            /** They go on between the call and the commit. */
+            /** After executors have worked between the call and the commit. */
             LATER,
-            /** One of them runs that very command, and has read the thing. */
+            /** While the copy command is running and has already read the entity. */
             DURING_RUN
         }
 
@@ -135,7 +141,7 @@ sealed interface Step {
         }
     }
 
-    /** Engine, router and executors do all there is to do. */
+    /** Engine, router and executors run until they are idle. */
     record Work() implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -143,7 +149,7 @@ sealed interface Step {
         }
     }
 
-    /** The engine publishes so many rows, and crashes before the last of them are committed. */
+    /** The engine publishes {@code rows} rows, then reads {@code lost} more and crashes before committing those. */
     record Publish(int rows, int lost) implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -151,7 +157,7 @@ sealed interface Step {
         }
     }
 
-    /** The router reads so many records. */
+    /** The router processes up to this many records. */
     record Route(int records) implements Step {
         @Override
         public void in(World world) {
@@ -166,7 +172,7 @@ sealed interface Step {
         }
     }
 
-    /** With {@code at-least-once}: the router dies in the middle of its writes; only this changelog has got them. */
+    /** In {@code at-least-once} mode, the router crashes after writing only this store's changelog. */
     record Tear(String store) implements Step {
         @Override
         public void in(World world) {
@@ -174,7 +180,7 @@ sealed interface Step {
         }
     }
 
-    /** The router is stopped and another takes over; its directory stays. */
+    /** Another router instance takes over. The old instance keeps its state directory. */
     record Leave() implements Step {
         @Override
         public void in(World world) {
@@ -182,7 +188,7 @@ sealed interface Step {
         }
     }
 
-    /** The router that had left gets its tasks back, so long after the other one has done all there was to do. */
+    /** The old router instance gets its task back, this long after the pipeline became idle. */
     record ComeBack(Duration after) implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -193,7 +199,7 @@ sealed interface Step {
         }
     }
 
-    /** The router starts with a smaller {@code topics.max-message-bytes}. */
+    /** The router restarts with a smaller {@code topics.max-message-bytes}. */
     record Lower() implements Step {
         @Override
         public void in(World world) {
@@ -201,15 +207,15 @@ sealed interface Step {
         }
     }
 
-    /** Executors look at so many records; how the last look ends. */
+    /** Executors process up to this many records and may crash on the last one. */
     record Execute(int records, End end) implements Step {
 
-        /** What comes of the last answer. */
+        /** How the processing of the last record ends. */
         enum End {
             WELL,
-            /** The executor dies before it answers. */
+            /** The executor crashes before it replies. */
             UNSAID,
-            /** It dies after it: the next owner of the partition says it again. */
+            /** The executor crashes after it replies, so the next partition owner replies again. */
             SAID_TWICE
         }
 
@@ -219,7 +225,7 @@ sealed interface Step {
         }
     }
 
-    /** The database fails over to a standby that has not got the last commits. */
+    /** The database fails over to a standby that lacks the latest commits. */
     record Failover(int lostCommits) implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -235,7 +241,7 @@ sealed interface Step {
         }
     }
 
-    /** The last alteration is undone, and an engine that is refused is recovered. */
+    /** The operator undoes the last alteration and runs a recovery if the engine requires one. */
     record Recover() implements Step {
         @Override
         public void in(World world) throws SQLException {
@@ -250,7 +256,7 @@ sealed interface Step {
         }
     }
 
-    /** The router's clock is ahead of the true time by this, or behind it. */
+    /** Sets the router's clock skew, which may be negative. */
     record SetClock(Duration ahead) implements Step {
         @Override
         public void in(World world) {
@@ -258,7 +264,7 @@ sealed interface Step {
         }
     }
 
-    /** A topic of events cannot be written. */
+    /** A destination topic becomes unavailable until {@link Up}. */
     record Down(String topic) implements Step {
         @Override
         public void in(World world) {

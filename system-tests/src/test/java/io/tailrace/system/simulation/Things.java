@@ -11,8 +11,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Things that the application changes, and of which a command makes a copy. One pending command is enough for many changes, so it is
- * scheduled under a {@code dedup_key} with {@code ignore}: whatever is answered, the last change is copied in the end.
+ * Simulates entities that the application updates and a deduplicated command copies, to check that no update is missed.
+ *
+ * <p>One pending command covers many updates, so it is scheduled with a {@code dedup_key} and {@code ignore}. Whatever
+ * the call returns, the last update must eventually be copied.
  */
 final class Things {
 
@@ -22,7 +24,7 @@ final class Things {
 
     private static final String KEY = "thing-";
 
-    /** What the database has of them. */
+    /** The committed versions of the entities and of their copies. */
     record State(Map<String, Integer> versions, Map<String, Integer> copied) {}
 
     private final World world;
@@ -58,7 +60,7 @@ final class Things {
             isCalling = false;
         }
         if ("RUNNING".equals(outcome)) {
-            // It is the application's to call again: what runs may have read the thing before this change.
+            // The application must retry: the running command may have read the entity before this update.
             other.at(world.now()).rollback();
             again.add(thing);
             return;
@@ -68,7 +70,7 @@ final class Things {
         world.logged();
     }
 
-    /** Calls that found the command running. */
+    /** Retries the updates that found their command running. */
     void retry() throws SQLException {
         List<String> now = isCalling ? List.of() : List.copyOf(again);
         again.removeAll(now);
@@ -77,7 +79,7 @@ final class Things {
         }
     }
 
-    /** A command runs, if it is one of these, and has read its thing. */
+    /** Records the version that a running copy command reads. Ignores other rows. */
     void ran(Row row) throws SQLException {
         if (row.key.startsWith(KEY)) {
             String thing = row.key.substring(KEY.length());
@@ -88,7 +90,7 @@ final class Things {
         }
     }
 
-    /** The run has committed. */
+    /** Records that a copy command has committed. Ignores other rows. */
     void done(Row row) {
         if (row.key.startsWith(KEY)) {
             String thing = row.key.substring(KEY.length());
@@ -107,7 +109,7 @@ final class Things {
         copied.putAll(known.copied());
     }
 
-    /** Things whose last change was not copied. */
+    /** Describes the entities whose last update was not copied. */
     List<String> outdated() {
         return versions.entrySet().stream()
                 .filter(each -> !each.getValue().equals(copied.getOrDefault(each.getKey(), 0)))

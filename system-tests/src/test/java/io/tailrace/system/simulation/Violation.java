@@ -1,11 +1,10 @@
 package io.tailrace.system.simulation;
 
-/** A promise that a history has broken. */
+/** Thrown when a simulation scenario breaks one of Tailrace's guarantees. */
 final class Violation extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
-    /** The promise. */
     enum Promise {
         DONE_IN_TIME,
         DONE_ONCE,

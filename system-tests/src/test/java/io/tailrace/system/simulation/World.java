@@ -31,16 +31,19 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** All parts, the topics between them and the time, for one history. */
+/**
+ * Connects the simulated engine, router and executors through in-memory topics and controls the clocks, for one
+ * scenario.
+ */
 final class World implements AutoCloseable {
 
     /**
-     * Sessions of one database.
+     * The simulation's database sessions.
      *
-     * @param worker of executors, and of applications between two of their transactions
-     * @param meanwhile of an application, while a worker is in its transaction
-     * @param observer which sees what has committed
-     * @param owner of the tables
+     * @param worker used by executors, and by the application between their transactions
+     * @param meanwhile used by the application concurrently with an executor's transaction
+     * @param observer reads committed state
+     * @param owner the owner of the tables
      */
     record Sessions(Database worker, Database meanwhile, Database observer, Ownership owner) {
 
@@ -61,17 +64,17 @@ final class World implements AutoCloseable {
 
     private static final int MOST_DEATHS = 8;
 
-    /** More rounds without a pause than any history needs. */
+    /** A pipeline that is not idle after this many rounds is considered to be in a loop. */
     private static final int MOST_ROUNDS = 400;
 
-    /** Timers that are due go off at the next tick; no clock moves for it. */
+    /** Fires the router's due timers without advancing the simulated clocks. */
     private static final Duration TICK = Duration.ofMillis(1);
 
     private static final Duration OVERDUE = Duration.ofMinutes(15);
 
     private static final Topics TOPICS = SimulatedRouter.topics();
 
-    /** What the router reads, with the offset of the next record. */
+    /** The unread records of a router input topic, and the offset of the first one. */
     private static final class Input {
         private final Deque<Sent> records = new ArrayDeque<>();
         private long offset;
@@ -102,12 +105,7 @@ final class World implements AutoCloseable {
     private int replays;
     private int commits;
 
-    /**
-     * An empty one.
-     *
-     * @param sessions of one database
-     * @param directory for the router
-     */
+    /** @param directory the router's state directory */
     World(History history, Sessions sessions, Path directory) {
         this.sessions = sessions;
         this.router = new SimulatedRouter(
@@ -133,7 +131,7 @@ final class World implements AutoCloseable {
         return sessions.worker();
     }
 
-    /** For what is looked at while the other sessions are in their transactions. */
+    /** Returns the session for reading while the other sessions are in transactions. */
     Database observer() {
         return sessions.observer();
     }
@@ -162,7 +160,7 @@ final class World implements AutoCloseable {
         return application.row(id);
     }
 
-    /** A transaction of the database has committed: what it wrote to the log is the engine's. */
+    /** Passes new WAL entries to the engine. Call it after a commit that may have written some. */
     void logged() throws SQLException {
         Map<Long, List<Sent>> byTransaction = new LinkedHashMap<>();
         observer()
@@ -204,7 +202,7 @@ final class World implements AutoCloseable {
         return batch.size();
     }
 
-    /** The router reads its topics in turn. */
+    /** Feeds the router from its topics in round-robin order and returns the number of records read. */
     int route(int records) {
         int read = 0;
         boolean isEmpty = false;
@@ -232,7 +230,7 @@ final class World implements AutoCloseable {
             return true;
         } catch (Died died) {
             if (++deaths > MOST_DEATHS) {
-                throw new Violation(Promise.ROUTER_GOES_ON, "dies again and again: " + cause(died));
+                throw new Violation(Promise.ROUTER_GOES_ON, "the router crashes repeatedly: " + cause(died));
             }
             return false;
         }
@@ -290,7 +288,7 @@ final class World implements AutoCloseable {
         }
     }
 
-    /** An executor's answer is in the retry topic. */
+    /** Writes an executor's reply to the retry topic. */
     void answer(Sent answer) {
         write(answer);
     }
@@ -313,7 +311,7 @@ final class World implements AutoCloseable {
         return Objects.requireNonNull(inputs.get(topic));
     }
 
-    /** Time passes, and the router's timers get one chance. */
+    /** Advances the clocks and fires the router's due timers once. */
     void pass(Duration time) {
         truth.advance(time);
         clockOfRouter.advance(time);
@@ -324,12 +322,12 @@ final class World implements AutoCloseable {
         clockOfRouter.set(now().plus(ahead));
     }
 
-    /** Until nothing is to be done before time passes. */
+    /** Runs all parts until they are idle, without advancing time. */
     void settle() throws SQLException {
         int quiet = 0;
         for (int round = 0; quiet < 2; round++) {
             if (round == MOST_ROUNDS) {
-                throw new Violation(Promise.ROUTER_GOES_ON, "the parts send each other the same rows without an end");
+                throw new Violation(Promise.ROUTER_GOES_ON, "the parts exchange the same rows in an endless loop");
             }
             things.retry();
             int moved = publish(EVERYTHING, 0) + route(EVERYTHING) + execute(EVERYTHING, End.WELL);
@@ -338,7 +336,7 @@ final class World implements AutoCloseable {
         }
     }
 
-    /** What is overdue and in nobody's hands is sent again, once all that was written has been read. */
+    /** Dispatches overdue commands that no executor has, provided that engine and router have caught up. */
     void upkeep() throws SQLException {
         if (engine.isThrough() && inputs.values().stream().allMatch(input -> input.records.isEmpty())) {
             new OverdueRows(TableNames.DEFAULT)

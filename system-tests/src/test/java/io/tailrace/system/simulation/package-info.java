@@ -1,50 +1,50 @@
 /**
- * Plays random histories against the router's real topology, the real SQL functions and the engine's own position logic, in one thread and in simulated
- * time, and checks that no promise is broken.
+ * Runs random fault scenarios in one thread and in simulated time, and checks the delivery guarantees. The router's
+ * topology, the SQL functions and the engine's position logic are the production code.
  *
  * <pre>
- *  Application, Things ──► Database ──► Engine ──► raw topics ──► SimulatedRouter ──► due, redelivery ──► Executor
- *                             ▲  functions, log       ResumeCursor   ▲  topology, stores                       │
- *                             └───────── claims and stamps ──────────│───────────────────────────────────────┤
- *                                                                    └──────────── answers (retry topic) ◄────┘
+ * application ──► database ──► engine ──► router ──► executor
+ *                    ▲                      ▲           │
+ *                    │                      └─ replies ─┤
+ *                    └──────── claims and stamps ───────┘
  * </pre>
  *
  * <h2>Steps</h2>
  *
- * {@link io.tailrace.system.simulation.Step} lists them: what applications and operators do, how far each part comes, crashes between and within
- * transactions, an old state directory that is used again, a failover that loses the last commits, clocks that are set, limits that are lowered, destinations
- * that are down, records that a broker refuses, routes that are reloaded, an altered publication, new partitions of the outbox
- * and of a subscription's topic.
- * {@link io.tailrace.system.simulation.Histories} draws them by a seed; each history takes only some kinds.
+ * {@link io.tailrace.system.simulation.Step} lists the actions and faults: application and operator calls,
+ * partial progress, crashes, stale state directories, failovers, clock skew, lowered limits, unavailable destinations,
+ * rejected records, reloaded routes, altered publications and added partitions.
+ * {@link io.tailrace.system.simulation.Histories} picks steps from a seed.
  *
- * <p>Not played: partitions added to Tailrace's own topics (there is one router task), the engine's recovery itself, and a failover that loses the
- * completion of an event.
+ * <p>Not simulated: partitions added to Tailrace's own topics (there is one router task), the engine's recovery
+ * itself, and a failover that loses the completion of an event.
  *
  * <h2>Model</h2>
  *
- * A {@link io.tailrace.system.simulation.Row} knows what was wanted of it: what its runs come to, whether it was cancelled, and whether somebody has moved it. A
- * failover takes the model back with the database.
+ * A {@link io.tailrace.system.simulation.Row} holds a row's scripted outcomes and whether it was cancelled or
+ * reordered. A failover rolls the model back together with the database.
  *
- * <h2>What is checked</h2>
+ * <h2>Guarantees</h2>
  *
- * Each history ends in {@link io.tailrace.system.simulation.Healing}: all faults are over, dead rows are requeued, and time goes on. Then
+ * After the last step, {@link io.tailrace.system.simulation.Healing} clears all faults, replays dead letters
+ * and advances time. The simulation checks that:
  *
  * <ul>
- *   <li>every row that is due is done, four hours after the last fault at the latest: nothing lost, no key stuck. After a failover an event may take a day more;
- *   <li>no row is done twice, every event follows the routes in force, and every dead command has a dead letter;
- *   <li>rows of one key that nobody has moved are done in the order in which they committed;
- *   <li>a row has used no more attempts than its own failures, and none is dead that never failed;
- *   <li>the router has not died of the same record again and again;
- *   <li>nothing is left in the router's stores of rows that wait, nor among the dead letters.
+ *   <li>every due row finishes within four hours of the last fault; after a failover an event may take a day longer;
+ *   <li>no row is processed twice, every event follows the current routes, and every dead command has a dead letter;
+ *   <li>the rows of a key finish in commit order, unless they were legitimately reordered;
+ *   <li>no row uses more attempts than it had failures, or becomes a dead letter without a failure;
+ *   <li>the router does not crash repeatedly on the same record;
+ *   <li>no waiting rows or dead letters remain.
  * </ul>
  *
- * <h2>When a history fails</h2>
+ * <h2>When a scenario fails</h2>
  *
- * {@link io.tailrace.system.simulation.SimulationTest} prints its seed and the shortest history that breaks the same promise, as text. That text is a test:
- * {@link io.tailrace.system.simulation.KnownHistoriesTest} keeps those that were found.
+ * {@link io.tailrace.system.simulation.SimulationTest} prints the seed and the shortest scenario that violates the
+ * same guarantee. Add that text to {@link io.tailrace.system.simulation.KnownHistoriesTest}.
  *
- * <p>The profile {@code ci} plays the same seeds, and a seed always has the same result: ids, jitter and clocks depend on the history alone. The profile
- * {@code long} also plays random seeds:
+ * <p>The profile {@code ci} runs fixed seeds. A seed always gives the same result, because ids, jitter and clocks
+ * depend only on the scenario. The profile {@code long} also runs random seeds:
  *
  * <pre>
  * mvn test -Plong -pl system-tests -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dsimulation.time=PT3H

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Keys of the configuration file with their defaults, and values that they take: every choice, and both ends of every range. */
+/** Lists the configuration keys with their defaults, choices and range bounds, for the compatibility check. */
 final class ConfigurationKeys {
 
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([^`]+)` \\| ([^|]+) \\| ([^|]+) \\|");
@@ -32,7 +32,7 @@ final class ConfigurationKeys {
 
     private ConfigurationKeys() {}
 
-    /** @param released values that were taken once are tried: a wider range takes them, too */
+    /** @param released the released lines; their values are parsed again, because a widened range still accepts them */
     static Set<String> lines(Collection<String> released) {
         Set<String> lines = new TreeSet<>();
         ROW.matcher(ConfigReference.markdown()).results().forEach(row -> add(lines, row));
@@ -73,7 +73,7 @@ final class ConfigurationKeys {
             tree = Map.of(name, name.equals(path[i]) ? tree : List.of(tree));
         }
         String here = String.join(".", path).replace("[]", "[0]");
-        @SuppressWarnings("unchecked") // made above
+        @SuppressWarnings("unchecked") // built above
         Map<String, ?> file = (Map<String, ?>) tree;
         return ConfigReader.read(file, Map.of(), NOWHERE)
                 .match(

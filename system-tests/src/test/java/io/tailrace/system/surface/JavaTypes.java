@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * What programs are compiled against: the packages for applications, what an application starts itself, and every type of ours that
- * their members name.
+ * Lists the public Java API for the compatibility check. It covers the application packages, the classes that
+ * applications start, and every Tailrace type in their signatures.
  */
 final class JavaTypes {
 
@@ -38,11 +38,11 @@ final class JavaTypes {
 
     private static final Pattern PACKAGE_NAME = Pattern.compile("\\b(?:[a-z][a-z0-9_]*\\.)+(?=[A-Z])");
     private static final Pattern OURS = Pattern.compile("io\\.tailrace\\.[\\w.$]+");
-    /** Every object or every enum has them. */
+    /** Methods that every object or enum has. */
     private static final Set<String> GIVEN = Set.of("valueOf", "values", "equals", "hashCode", "toString");
 
     private static final Set<Class<?>> SAID_BY_KIND = Set.of(Enum.class, Record.class);
-    /** Types of these are named by public members, but nobody outside makes or reads them. */
+    /** Packages whose types appear in public signatures, but which applications neither create nor read. */
     private static final Set<String> OWN = Set.of("io.tailrace.contract.header", "io.tailrace.contract.redact");
 
     private final Set<String> lines = new TreeSet<>();
@@ -124,7 +124,7 @@ final class JavaTypes {
                 + (thrown.isEmpty() ? "" : " throws " + thrown));
     }
 
-    /** Short, and the type is met on the way. */
+    /** Returns the type's name without packages, and queues the Tailrace types that it mentions. */
     private String name(Type type) {
         OURS.matcher(type.getTypeName()).results().forEach(found -> {
             try {
@@ -136,7 +136,7 @@ final class JavaTypes {
         return PACKAGE_NAME.matcher(type.getTypeName().replace('$', '.')).replaceAll("");
     }
 
-    /** Its own and those that it inherits from types of ours, hidden ones included. */
+    /** Returns the declared methods and those inherited from Tailrace types, including non-public ones. */
     private static Iterable<Method> methods(Class<?> type) {
         Map<String, Method> methods = new LinkedHashMap<>();
         for (Class<?> one : line(type)) {
@@ -151,7 +151,7 @@ final class JavaTypes {
         return methods.values();
     }
 
-    /** A type and all above it, as far as they are ours, and the first ones of Java. */
+    /** Returns the type and its supertypes, stopping at the first ones outside Tailrace. */
     private static Set<Class<?>> line(Class<?> type) {
         Set<Class<?>> all = new LinkedHashSet<>();
         Deque<Class<?>> next = new ArrayDeque<>(List.of(type));

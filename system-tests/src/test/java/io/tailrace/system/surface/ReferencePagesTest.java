@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** Prints the reference pages from the code. Each part's own tests print its metrics. */
+/** Checks that the reference pages match the text generated from the code. Each part's own tests cover its metrics. */
 @RealParts
 class ReferencePagesTest {
 

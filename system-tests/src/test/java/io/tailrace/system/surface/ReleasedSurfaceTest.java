@@ -11,7 +11,10 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
 
-/** Whatever was released still works. Metrics are held to it by the parts that have them, JSON by the command line. */
+/**
+ * Checks that the released Java API, command line, configuration, SQL objects and stored names still exist. Each part's
+ * tests cover its metrics, and the CLI tests cover the JSON output.
+ */
 @RealParts
 class ReleasedSurfaceTest {
 

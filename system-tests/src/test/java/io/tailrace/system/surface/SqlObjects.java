@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Tables, columns and functions of a schema, and what an inserted row must have. */
+/** Lists a schema's tables, columns, constraints and functions, for the compatibility check. */
 final class SqlObjects {
 
     private static final String LINES = """

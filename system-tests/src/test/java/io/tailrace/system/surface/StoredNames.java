@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Names that stand in records, on brokers and in the rules of their administrators. */
+/**
+ * Lists the names of headers, dead-letter reasons, topics, groups and slots, for the compatibility check. Stored
+ * records and ACLs depend on them.
+ */
 final class StoredNames {
 
     private StoredNames() {}
@@ -30,7 +33,7 @@ final class StoredNames {
             lines.add("reason of a dead letter: " + reason.text());
         }
         Namespace app = new Namespace("app");
-        // Of a subscription and of a source.
+        // Each value serves as both channel name and source name.
         for (String word : List.of(Topics.EVENTS, Topics.COMMANDS, "billing")) {
             add(lines, "topic", new Topics(app), word);
             add(lines, "slot, publication, group or transactional id", app, word);
@@ -38,7 +41,7 @@ final class StoredNames {
         return lines;
     }
 
-    /** All names that an object makes of nothing or of one word. */
+    /** Adds the result of each public String method of the object, passing the same value for all parameters. */
     private static void add(Set<String> lines, String kind, Object names, String word)
             throws ReflectiveOperationException {
         for (Method method : names.getClass().getDeclaredMethods()) {

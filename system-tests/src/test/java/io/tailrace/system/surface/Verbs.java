@@ -8,7 +8,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Verbs with their options and arguments, and exit codes. */
+/** Lists the command line's verbs, options, arguments and exit codes, for the compatibility check. */
 final class Verbs {
 
     private Verbs() {}

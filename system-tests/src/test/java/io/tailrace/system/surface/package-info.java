@@ -1,4 +1,4 @@
-/** What users rely on, read from the program: Java types, command line, configuration, SQL, headers, names. */
+/** Extracts the public interfaces from the code and compares them with the released ones and with the reference pages. */
 @NullMarked
 package io.tailrace.system.surface;
 
