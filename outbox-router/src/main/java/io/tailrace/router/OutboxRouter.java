@@ -67,8 +67,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The router: raw topics in; destinations, due commands, waiting rows and dead letters out; one Kafka Streams topology. Any number of
- * instances share the partitions of a namespace. Thread-safe.
+ * Runs the Kafka Streams topology that routes captured rows from the raw topics. It publishes events to their
+ * destinations, dispatches due commands, schedules retries and writes dead letters.
+ *
+ * <p>Any number of instances can share the partitions of a namespace. Thread-safe.
  */
 public final class OutboxRouter implements Part {
 
@@ -79,7 +81,6 @@ public final class OutboxRouter implements Part {
     private final TailraceConfig config;
     private final Topics topics;
     private final RouterMetrics metrics;
-    /** By topic. */
     private final Map<String, LiveLetters> letters = new LinkedHashMap<>();
 
     private final PendingRows pending;
@@ -88,26 +89,26 @@ public final class OutboxRouter implements Part {
     private final RouterState state = new RouterState();
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** How to close what was opened, the last first. Guarded by itself: a close may come while a start is under way. */
+    /** Run in reverse order. Guarded by itself, because {@link #close} can race with a start. */
     private final Deque<Runnable> opened = new ArrayDeque<>();
 
-    /** Destinations that rows of a running router wait for. */
+    /** Describes the unavailable destinations that rows wait for, if any. */
     private volatile Supplier<Optional<String>> troubles = Optional::empty;
 
-    /** Hears of a change of routes: nobody may ask any more for destinations that are down. */
+    /** Notified when the routes change, since an unavailable destination may no longer be needed. */
     private volatile Consumer<Duration> rerouted = longestWait -> {};
 
     private volatile @Nullable LiveRoutes live;
 
-    /** Shut while nothing can go on. */
+    /** Suspends consumption during an outage that affects all rows. */
     private final IntakeGate gate;
 
-    /** Makes one; nothing is opened yet. */
+    /** Creates a router. It opens no connections before {@link #start}. */
     public OutboxRouter(TailraceConfig config, MeterRegistry registry, Clock clock) {
         this(config, registry, clock, LaneLimits.DEFAULT);
     }
 
-    /** @param limits which nobody is asked for: that of a hundred thousand rows is no matter of taste */
+    /** For tests: the lane limits are deliberately not configurable. */
     OutboxRouter(TailraceConfig config, MeterRegistry registry, Clock clock, LaneLimits limits) {
         this.limits = limits;
         this.config = config;
@@ -124,7 +125,6 @@ public final class OutboxRouter implements Part {
         this.clock = clock;
     }
 
-    /** Events, commands, and the subscriptions. */
     private static List<String> everyX(TailraceConfig config) {
         return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
                 .toList();
@@ -150,7 +150,7 @@ public final class OutboxRouter implements Part {
                 throw new StartRefused(refusal(failed));
             }
             String why = KafkaErrors.describe(failed, config.kafka());
-            LOG.warn("The router starts when it can. {}", why);
+            LOG.warn("Router cannot start yet and keeps retrying. {}", why);
             state.become(State.STARTING, why);
             Thread starter = new Thread(() -> startWhenPossible(admin, routes), "tailrace-router-start");
             starter.setDaemon(true);
@@ -159,11 +159,11 @@ public final class OutboxRouter implements Part {
     }
 
     /**
-     * Goes on with other routes: for rows that come, and for rows that wait when their wait is over. What the router has begun it ends by
-     * the routes it began with. Before the start it does nothing.
+     * Replaces the routes. They apply to new rows, and to waiting rows at their next attempt. A decision in progress
+     * uses the old routes. Has no effect before {@link #start}.
      *
-     * @param changed of which only routes and retry policy are taken
-     * @throws StartRefused with all problems if they cannot be used; those that there are stay
+     * @param changed only its routes and retry policy are used
+     * @throws StartRefused listing all problems, if the routes are invalid; the current routes stay in effect
      */
     @Override
     public void reload(RouterConfig changed) {
@@ -175,7 +175,6 @@ public final class OutboxRouter implements Part {
         }
     }
 
-    /** Of a row for its destination. */
     private static Duration longestWait(RouterConfig router) {
         return Stream.concat(
                         Stream.of(router.retry()),
@@ -201,7 +200,7 @@ public final class OutboxRouter implements Part {
         if (!isUnderWay) {
             return health;
         }
-        // What the watch saw names the culprit better than what a thread died of.
+        // The topic checks identify the cause more precisely than a stream thread's exception does.
         Optional<String> trouble = gate.reason().or(health.state() == State.STARTING ? Optional::empty : troubles);
         return trouble.map(what -> new Health(State.WAITING, what)).orElse(health);
     }
@@ -228,11 +227,12 @@ public final class OutboxRouter implements Part {
             if (last == null) {
                 return;
             }
-            // Outside the lock, and each whatever became of the one before: a stream thread that ends reports to us.
+            // Run outside the lock, because a terminating stream thread calls back. A failure must not skip the other
+            // actions.
             try {
                 last.run();
             } catch (KafkaException failed) {
-                LOG.warn("Closed with an error", failed);
+                LOG.warn("Failed to close a router resource", failed);
             }
         }
     }
@@ -241,12 +241,12 @@ public final class OutboxRouter implements Part {
         return "The router cannot start. " + KafkaErrors.describe(failed, config.kafka());
     }
 
-    /** Opens all or nothing: it may be called again and again. */
+    /** Closes the resources that it opened if it fails, so it can be retried. */
     private void startOn(Admin admin, LiveRoutes routes) {
         int before = openedCount();
         try {
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).router(config.subscriptionNames());
-            // Changelogs are made by Streams, once: what was raised since does not reach them.
+            // Also verifies the size limits of the changelog topics: Streams creates those once and never updates them.
             ensureTopics(admin, specs, List.of());
             FirstOffsets firstOffsets = new FirstOffsets(admin, config);
             firstOffsets.ensure();
@@ -269,15 +269,15 @@ public final class OutboxRouter implements Part {
                     return;
                 } catch (KafkaException still) {
                     LOG.debug("Kafka still cannot be reached", still);
-                    // It goes on trying: a cluster that starts refuses logins, too, until it knows its users.
+                    // Retry authentication errors too: a starting cluster rejects logins until it has loaded its users.
                     state.become(State.STARTING, KafkaErrors.describe(still, config.kafka()));
                 }
             }
         } catch (StartRefused refused) {
-            LOG.error("Router does not start: {}", refused.getMessage());
+            LOG.error("Router failed to start: {}", refused.getMessage());
         } catch (RuntimeException bug) {
-            LOG.error("Router does not start", bug);
-            state.become(State.FAILED, "the router does not start: " + bug);
+            LOG.error("Router failed to start", bug);
+            state.become(State.FAILED, "the router failed to start: " + bug);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         }
@@ -292,8 +292,7 @@ public final class OutboxRouter implements Part {
                 maker,
                 config.kafka().bootstrapServers());
         Membership membership = new Membership(admin, config);
-        // A client of its own: a cluster that limits how many topics are made lets the connection of who makes them
-        // wait.
+        // Use a separate client: a topic creation quota throttles the whole connection.
         Admin forMaking = open(Clients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         DestinationWatch destinations = open(
                 new DestinationWatch(admin, watched, keeper(forMaking), membership, gate, metrics),
@@ -302,7 +301,7 @@ public final class OutboxRouter implements Part {
         rerouted = destinations::rerouted;
         destinations.rerouted(longestWait(config.router()));
         Decider decider = new Decider(routes, destinations);
-        // What comes in goes out with more headers than it came with.
+        // Leave room for the delivery headers that the router adds.
         Door door = new Door(config.topics().maxCarriedBytes() - HeaderName.MAX_DELIVERY_BYTES);
         RowRules rules = new RowRules(door, limits, redaction(), letterForm());
         Assembly assembly = new Assembly(topics, config.subscriptionNames(), decider, rules, metrics, clock);
@@ -323,7 +322,7 @@ public final class OutboxRouter implements Part {
                 RunningTopology::close);
     }
 
-    /** Refuses what a start would: rows that were passed over, and topics that have another shape by now. */
+    /** Returns an action that repeats the startup checks for skipped input records and altered source topics. */
     private Runnable wouldStart(Admin admin, FirstOffsets firstOffsets) {
         Set<String> sources = Set.of(RouterTopology.sources(topics, config.subscriptionNames()));
         List<TopicSpec> read = new TopicCatalog(topics, config.topics())
@@ -336,7 +335,6 @@ public final class OutboxRouter implements Part {
         };
     }
 
-    /** What the metrics tell of topics. */
     private void watch(Admin admin) {
         open(new DeadLetterCensus(config.kafka(), letters), DeadLetterCensus::close);
         Set<String> raw = Set.of(topics.rawEvents(), topics.rawCommands());
@@ -371,7 +369,7 @@ public final class OutboxRouter implements Part {
                 admin, config.kafka().bootstrapServers(), config.topics().autoCreate());
     }
 
-    /** Remembers how to close it; if the close has come and gone, closes it here and now. */
+    /** Registers a resource for closing. If the router is already closed, closes the resource and throws. */
     private <T> T open(T resource, Consumer<T> close) {
         synchronized (opened) {
             if (closing.getCount() > 0) {
@@ -380,6 +378,6 @@ public final class OutboxRouter implements Part {
             }
         }
         close.accept(resource);
-        throw new KafkaException("the router was closed while it started");
+        throw new KafkaException("the router was closed during startup");
     }
 }

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the router is doing. Changed in one place, which also says so; what has ended stays so. Thread-safe.
+ * Holds the lifecycle state of the router and logs each transition. Thread-safe.
  *
  * <pre>
  *   NEW → STARTING ⇄ READY ⇄ WAITING
@@ -23,15 +23,15 @@ final class RouterState {
         return health;
     }
 
-    /** Leaves {@code NEW}, once. */
+    /** Moves from {@code NEW} to {@code STARTING}; throws in any other state. */
     synchronized void begin() {
         if (health.state() != State.NEW) {
-            throw new IllegalStateException("a router is started once, and this one is " + health.state());
+            throw new IllegalStateException("a router can be started only once; its state is " + health.state());
         }
         become(State.STARTING, "");
     }
 
-    /** Goes on to a state, unless it has ended. */
+    /** Ignored once the router has stopped. A failed router can only become {@code STOPPED}. */
     synchronized void become(State next, String detail) {
         boolean hasEnded = health.state() == State.STOPPED || (health.state() == State.FAILED && next != State.STOPPED);
         if (hasEnded) {

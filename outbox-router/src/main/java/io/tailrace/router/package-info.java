@@ -1,5 +1,6 @@
 /**
- * The second step of a row: from the raw topics to where its name sends it, or into waiting, or to the dead letters.
+ * The router, a row's second stage after capture. It reads the raw topics and delivers each row by its name, stores it
+ * for later, or writes a dead letter.
  */
 @NullMarked
 package io.tailrace.router;

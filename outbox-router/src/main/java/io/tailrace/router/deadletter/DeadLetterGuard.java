@@ -29,8 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the dead letter topics, and
- * meanwhile copies such letters to keys of their own. Has one thread.
+ * Keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the dead
+ * letter topics, and meanwhile copies such dead letters to unique keys.
+ *
+ * <p>One thread checks changed partitions every minute, or at least hourly if they are large. A state store of ids
+ * would need a repartition step that release 0.1.0 cannot read.
  */
 public final class DeadLetterGuard implements AutoCloseable {
 
@@ -42,7 +45,7 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     private static final long MAX_PAUSE_MS = 3_600_000;
 
-    /** The pause is so many times as long as the last pass, so that large topics are read rarely. */
+    /** The pause as a multiple of the last pass's duration, so that large topics are read rarely. */
     private static final int PAUSE_FACTOR = 50;
 
     /** About 20 MB of heap. */

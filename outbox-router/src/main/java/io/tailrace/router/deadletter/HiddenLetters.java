@@ -19,8 +19,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * Copies the {@linkplain LetterLog hidden} letters of one partition to records keyed by letter id, and deletes obsolete copies. It writes
- * under the transactional id of replays, so it never copies a letter that an operator has just removed. Used by one thread.
+ * Copies dead letters that a later record with the same row id {@linkplain LetterLog hides} to unique keys, so that
+ * they survive compaction. It covers one partition, and also deletes obsolete copies.
+ *
+ * <p>It writes under the transactional id of replays, so it never restores a dead letter that an operator has just
+ * removed. Not thread-safe.
  */
 public final class HiddenLetters {
 

@@ -25,15 +25,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides about events. Pure: the same row, state, instant and chance give the same decision; that a name was judged before is remembered
- * only to save the work. Thread-safe.
+ * Decides whether an event is published, waits for its destination, is retried or becomes a dead letter. The result
+ * depends only on the arguments, the routes and the destinations' state. Thread-safe.
  */
 public final class Decider {
 
-    /** "No route" is tried once more: a rule may have been forgotten in a deployment that is under way, and not for long. */
+    /** An event without a route is retried once, because a deployment in progress may be about to add the rule. */
     static final int ATTEMPTS_OF_A_RETRIABLE_ROW = 2;
 
-    /** Until somebody has looked at a destination for the first time. */
+    /** How long a row waits for the first check of its destination before it is tried again. */
     static final long LOOK_MILLIS = 10;
 
     /** Value of {@code tailrace-stage} for failures found here. */
@@ -46,19 +46,19 @@ public final class Decider {
     private final Supplier<Routes> routes;
     private final Destinations destinations;
 
-    /** @param routes asked once for each decision, so that none is made half by the old ones and half by the new */
+    /** @param routes read once per decision, so that no decision mixes old and new routes */
     public Decider(Supplier<Routes> routes, Destinations destinations) {
         this.routes = routes;
         this.destinations = destinations;
     }
 
     /**
-     * Decides about an event.
+     * Decides the outcome of one delivery attempt.
      *
-     * @param attempts that failed before
-     * @param waits times that its destination was found down in a row
-     * @param now milliseconds since the epoch
-     * @param chance uniform in [0, 1)
+     * @param attempts the number of earlier failed attempts
+     * @param waits how many consecutive times the destination was unavailable
+     * @param now epoch milliseconds
+     * @param chance a random value, uniform in [0, 1)
      */
     public Decision decide(Decoded event, int attempts, int waits, long now, double chance) {
         Situation situation = new Situation(routes.get(), attempts, waits, now, chance);
@@ -75,9 +75,8 @@ public final class Decider {
     }
 
     /**
-     * Whether a dead letter of this event stops its key. Asked of headers alone, since it is asked about what cannot be read as well.
-     *
-     * @return what is said for all routes when the name cannot be read
+     * Whether a dead letter of this event stops its key. Uses only headers, so it also works for malformed records. An
+     * invalid name gets the default setting.
      */
     public boolean haltsKey(Headers event) {
         Optional<RowName> name = judged(event.text(HeaderName.CE_TYPE).orElse(""), eventNames, RowName::event)
@@ -88,7 +87,7 @@ public final class Decider {
         return routes.get().onDeadLetter(name, version) == OnDeadLetter.HALT_KEY;
     }
 
-    /** Where an event was to go by today's routes, with commas between several topics; empty when nothing leads anywhere. Of headers alone. */
+    /** Returns the event's destination topics under the current routes, separated by commas; empty if it has no route. */
     public Optional<String> destinationOf(Headers event) {
         return judged(event.text(HeaderName.CE_TYPE).orElse(""), eventNames, RowName::event)
                 .name()
@@ -99,7 +98,7 @@ public final class Decider {
                 .map(route -> String.join(",", route.topics()));
     }
 
-    /** What is longer than a name may be is judged at a glance, and not kept. */
+    /** Overlong names are not cached; they are rejected cheaply anyway. */
     private static RowName.Verdict judged(
             String text, Remembered<String, RowName.Verdict> before, Function<String, RowName.Verdict> judge) {
         return text.length() > RowName.MAX_LENGTH ? judge.apply(text) : before.of(text, judge);
@@ -109,7 +108,7 @@ public final class Decider {
         Routes routes = situation.routes();
         OptionalInt version = name.version(event.statedVersion());
         if (version.isEmpty()) {
-            String problem = "the row states version %d, which its name contradicts or which is below 1"
+            String problem = "the row declares version %d, which is below 1 or differs from the version in its name"
                     .formatted(event.statedVersion().orElse(0));
             return failed(Reason.VERSION_MISMATCH, problem, routes.retry(), situation);
         }
@@ -118,12 +117,12 @@ public final class Decider {
             return preflight(event, route.get(), situation);
         }
         RetryPolicy policy = routes.retry(name, version.getAsInt());
-        return failed(Reason.NO_ROUTE, "no route takes '%s'".formatted(event.name()), policy, situation);
+        return failed(Reason.NO_ROUTE, "no route matches '%s'".formatted(event.name()), policy, situation);
     }
 
     /**
-     * Under exactly-once a failed send kills the whole transaction: what can be known before, is. An event with two destinations goes to
-     * both or, for now, to none.
+     * Checks for predictable send failures, because under exactly-once a failed send aborts the whole transaction. An
+     * event with two destinations is sent to both or to neither.
      */
     private Decision preflight(Decoded event, Route route, Situation situation) {
         Bytes key = keyOf(event, route.partitionKey());
@@ -138,7 +137,7 @@ public final class Decider {
             }
         }
         for (Leg leg : legs) {
-            Optional<Decision> wait = waits(leg, route.retry(), situation);
+            Optional<Decision> wait = checkAvailability(leg, route.retry(), situation);
             if (wait.isPresent()) {
                 return wait.get();
             }
@@ -154,7 +153,7 @@ public final class Decider {
         return new Publish(records, route.audited());
     }
 
-    private Optional<Decision> waits(Leg leg, RetryPolicy policy, Situation situation) {
+    private Optional<Decision> checkAvailability(Leg leg, RetryPolicy policy, Situation situation) {
         Destination.State state = leg.destination().state();
         String topic = leg.record().topic();
         if (state == Destination.State.UNKNOWN) {
@@ -173,12 +172,12 @@ public final class Decider {
         if (record.sizeOnWire() <= most) {
             return Optional.empty();
         }
-        String problem =
-                "%s takes %d bytes, the record has up to %d".formatted(record.topic(), most, record.sizeOnWire());
+        String problem = "topic %s accepts at most %d bytes, but the record has up to %d"
+                .formatted(record.topic(), most, record.sizeOnWire());
         return Optional.of(failed(Reason.TOO_LARGE, problem, policy, situation));
     }
 
-    /** The value that the route spreads by; of a row without it the key that it has come with. */
+    /** Returns the value of the route's partition key; falls back to the record's key if the row has none. */
     private static @Nullable Bytes keyOf(Decoded event, PartitionKey by) {
         Bytes own = event.record().key();
         return by.isOrderingKey()
@@ -191,7 +190,7 @@ public final class Decider {
                         .orElse(own);
     }
 
-    /** The attempt failed, for a reason that lies in the row: tried again or given up, as the table and the row's policy say. */
+    /** Chooses between a retry and a dead letter for a failure that the row itself caused. */
     private static Decision failed(Reason reason, String problem, RetryPolicy policy, Situation situation) {
         int used = situation.attempts() + 1;
         ErrorTrail error = ErrorTrail.of(reason.text(), problem);
@@ -202,7 +201,7 @@ public final class Decider {
         return new Retry(situation.now() + wait, used, reason, error);
     }
 
-    /** A record and its destination, looked at once: another look might see another state. */
+    /** A record with a snapshot of its destination, so that all checks see the same state. */
     private record Leg(Outgoing record, Destination destination) {}
 
     private record Situation(Routes routes, int attempts, int waits, long now, double chance) {}

@@ -5,7 +5,7 @@ import io.tailrace.contract.retry.ErrorTrail;
 import io.tailrace.router.deliver.Outgoing;
 import java.util.List;
 
-/** What is to become of a row. Nothing has happened yet. */
+/** The outcome chosen for an event: publish, wait, retry or dead letter. The caller carries it out. */
 public sealed interface Decision {
 
     /**
@@ -21,30 +21,25 @@ public sealed interface Decision {
     }
 
     /**
-     * Try again, using no attempt.
+     * Wait for a destination without using an attempt.
      *
-     * @param until milliseconds since the epoch
-     * @param destination whose state is the cause
-     * @param known whether the cause is known, or only not looked at yet
+     * @param until epoch milliseconds
+     * @param known true if the destination is known to be unavailable, false if it is not checked yet
      */
     record Wait(long until, String destination, boolean known) implements Decision {}
 
     /**
-     * The attempt failed; try again.
+     * Retry after a failed attempt.
      *
-     * @param at milliseconds since the epoch, jitter drawn
-     * @param attempts used, this one included
-     * @param cause why
-     * @param error for the trail
+     * @param at epoch milliseconds, including jitter
+     * @param attempts the attempts used, including this one
      */
     record Retry(long at, int attempts, Reason cause, ErrorTrail error) implements Decision {}
 
     /**
-     * Give the row up.
+     * Write a dead letter.
      *
-     * @param reason why
-     * @param attempts used, this one included
-     * @param error for the trail
+     * @param attempts the attempts used, including this one
      */
     record DeadLetter(Reason reason, int attempts, ErrorTrail error) implements Decision {}
 }

@@ -3,19 +3,18 @@ package io.tailrace.router.decide;
 import io.tailrace.router.deliver.Outgoing;
 import java.util.Optional;
 
-/** What is known of the topics that events go to. Answers at once, from memory; whoever keeps it up to date does so elsewhere. */
+/** Looks up the cached state of destination topics. Calls never block; the cache is refreshed in the background. */
 @FunctionalInterface
 public interface Destinations {
 
-    /** The state of a topic, as last seen. */
     Destination of(String topic);
 
-    /** When to ask again for a topic that is {@link Destination.State#UNKNOWN}, in milliseconds from now. */
+    /** The delay before a topic that is {@link Destination.State#UNKNOWN} should be looked up again. */
     default long lookMillis(String topic) {
         return Decider.LOOK_MILLIS;
     }
 
-    /** Why Kafka would refuse a record, if it has refused the same one before. */
+    /** Returns the broker's rejection, if it has rejected this record before. */
     default Optional<Refusal> refusalOf(Outgoing record) {
         return Optional.empty();
     }

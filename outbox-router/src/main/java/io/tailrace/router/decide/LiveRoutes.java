@@ -3,9 +3,9 @@ package io.tailrace.router.decide;
 import java.util.function.Supplier;
 
 /**
- * Today's routes. They are exchanged whole: every decision is made by the routes that stood when it began, and a row is decided anew each
- * time it is attempted, so rows that wait follow the routes of the day on which they go. A key is one task's, so for a key there is one
- * instant before which all its rows went the old way and after which all go the new. Thread-safe.
+ * Holds the current routes and replaces them atomically on a reload. Each attempt reads them once, so a waiting row
+ * uses the routes in effect when it is retried. One task owns each key, so a key switches to the new routes at a single
+ * point in its order. Thread-safe.
  */
 public final class LiveRoutes implements Supplier<Routes> {
 
@@ -20,7 +20,6 @@ public final class LiveRoutes implements Supplier<Routes> {
         return routes;
     }
 
-    /** From now on these. */
     public void become(Routes next) {
         routes = next;
     }

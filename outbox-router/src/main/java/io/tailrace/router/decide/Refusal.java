@@ -3,9 +3,9 @@ package io.tailrace.router.decide;
 import io.tailrace.contract.record.Reason;
 
 /**
- * Kafka has refused a record, and would refuse it again.
+ * A broker's permanent rejection of one record.
  *
- * @param reason of the dead letter
- * @param words of the broker
+ * @param reason the reason for the dead letter
+ * @param words the broker's error message
  */
 public record Refusal(Reason reason, String words) {}

@@ -5,24 +5,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Answers that do not change, kept for as many questions as there is room for: every row asks, mostly one of a few questions, but names
- * in rows are without end. When it is full it begins anew. Thread-safe; an answer may be worked out twice.
+ * A cache of computed values that is cleared when it reaches its capacity. Most rows share a few names, but the number
+ * of distinct names is unbounded. Thread-safe; a value may be computed twice.
  */
-final class Remembered<Q, A> {
+final class Remembered<K, V> {
 
     private final int room;
-    private final Map<Q, A> answers = new ConcurrentHashMap<>();
+    private final Map<K, V> answers = new ConcurrentHashMap<>();
 
     Remembered(int room) {
         this.room = room;
     }
 
-    A of(Q question, Function<Q, A> workOut) {
-        A known = answers.get(question);
+    V of(K question, Function<K, V> workOut) {
+        V known = answers.get(question);
         if (known != null) {
             return known;
         }
-        A answer = workOut.apply(question);
+        V answer = workOut.apply(question);
         if (answers.size() >= room) {
             answers.clear();
         }

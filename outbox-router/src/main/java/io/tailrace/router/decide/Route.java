@@ -7,14 +7,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Where an event goes, how, and which rule says so.
+ * The destination topics and delivery settings that apply to an event.
  *
- * @param topics the destinations, one or, during a transition, two: the canonical first, then the legacy one
- * @param partitionKey key of the records there
- * @param retry waits and attempts
- * @param onDeadLetter what a dead letter does to its key
+ * @param topics the canonical destination, followed by the legacy topic during a migration
+ * @param partitionKey selects the key of the published records
+ * @param onDeadLetter whether a dead letter stops its key
  * @param audited whether the audit feed gets a copy
- * @param rule the pattern that took the name, {@value #DEFAULT} if none did
+ * @param rule the matching pattern; {@value #DEFAULT} if none matched
  */
 public record Route(
         List<String> topics,
@@ -24,7 +23,7 @@ public record Route(
         boolean audited,
         String rule) {
 
-    /** In the place of a pattern: the default route. */
+    /** The {@code rule} of the default route. */
     public static final String DEFAULT = "default";
 
     public Route {

@@ -17,22 +17,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The routes, compiled: of the patterns that take a name ({@link RoutePattern#taking}) the first for which there is a rule decides; what
- * no rule takes goes the default way. What a name came to is remembered, since every row asks. Never changes; thread-safe.
+ * Resolves an event's name and version to its route. The most specific matching rule wins (see {@link
+ * RoutePattern#taking}); without one, the default route applies. Results are cached. Immutable and thread-safe.
  */
 public final class Routes {
 
-    /** Names with a version, some hundred bytes each. */
+    /** An entry takes a few hundred bytes. */
     private static final int MOST_REMEMBERED = 4_096;
 
     private record Question(String name, int version) {}
 
     /**
-     * What an event comes to.
-     *
-     * @param rule that takes it
-     * @param route that it wants to go
-     * @param allowed the same, if it may
+     * @param rule the matching rule, if any
+     * @param route the configured route
+     * @param allowed the same route, or empty if one of its topics is illegal or reserved
      */
     private record Way(Optional<Rule> rule, Optional<Route> route, Optional<Route> allowed) {}
 
@@ -53,11 +51,11 @@ public final class Routes {
     }
 
     /**
-     * Compiles the configuration.
+     * Validates and compiles the configuration.
      *
-     * @param retry of events whose rule has none, and of those that no rule takes
-     * @param subscriptions whose topics no route may write either
-     * @param problems takes every problem there is; routes with problems must not be used
+     * @param retry the policy for events whose rule has none, or that match no rule
+     * @param subscriptions their topics are reserved too
+     * @param problems receives all validation errors; if there are any, the result must not be used
      */
     public static Routes compile(
             RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions, List<String> problems) {
@@ -70,27 +68,24 @@ public final class Routes {
         return new Routes(config, retry, topics, subscriptions);
     }
 
-    /**
-     * Where an event goes; empty when nothing takes it, or when its name would lead it into a topic of Tailrace's own or make no
-     * legal topic name.
-     */
+    /** Returns the event's route; empty if it has none, or if the resulting topic name is illegal or reserved. */
     public Optional<Route> resolve(RowName name, int version) {
         return way(name, version).allowed();
     }
 
-    /** Policy of events that no rule takes, or whose name is none. */
+    /** The default retry policy, for events with no matching rule or an invalid name. */
     public RetryPolicy retry() {
         return retry;
     }
 
-    /** Policy of an event: as its rule says, wherever the rule would have it go. */
+    /** The retry policy of an event. The matching rule applies even if its topic is not allowed. */
     public RetryPolicy retry(RowName name, int version) {
         return way(name, version).rule().flatMap(Rule::retry).orElse(retry);
     }
 
     /**
-     * What a dead letter of an event does to its key: as its rule says, wherever the rule would have it go; of one that no rule takes, or
-     * whose name is none, as is said for all.
+     * Whether an event's dead letter stops its key. The matching rule applies even if its topic is not allowed; without
+     * a rule or a valid name, the default applies.
      */
     public OnDeadLetter onDeadLetter(Optional<RowName> name, int version) {
         return name.flatMap(each -> way(each, version).rule())
@@ -98,14 +93,14 @@ public final class Routes {
                 .orElse(config.onDeadLetter());
     }
 
-    /** The patterns with a rule, of those that take an event, the most specific first; the first of them decides. */
+    /** The patterns of all rules that match an event, most specific first. */
     public List<String> considered(RowName name, int version) {
         return RoutePattern.taking(name, version).stream()
                 .filter(rules::containsKey)
                 .toList();
     }
 
-    /** The topics that an event is to go to, whether or not it may. */
+    /** The topics configured for an event, including illegal or reserved ones. */
     public List<String> wanted(RowName name, int version) {
         return way(name, version).route().map(Route::topics).orElse(List.of());
     }
@@ -144,7 +139,7 @@ public final class Routes {
                 rule.pattern());
     }
 
-    /** Two templates may lead one name to the same topic: it goes there once. */
+    /** Returns a topic only once if the canonical and the legacy template both yield it. */
     private Optional<List<String>> destinationsOf(Rule rule, RowName name, int version) {
         Optional<String> canonical = rule.topic().isPresent()
                 ? rule.topic().map(text -> new TopicTemplate(text).fill(name, version))

@@ -9,16 +9,14 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that says whose row it is and carries what its kind needs ({@link Decoder} holds the table): the readers below do not
- * fail on it.
+ * A record whose headers passed validation, with typed accessors for them. {@link Decoder} lists the required headers;
+ * the accessors never throw.
  *
- * @param record as it was read
- * @param kind what it says of its row
  * @param rowId {@code ce_id}
- * @param name the declared name, not yet judged
+ * @param name {@code ce_type}, not yet validated
  * @param source {@code ce_source}
- * @param orderingKey null for a row without one
- * @param seq the row's own place in its raw topic
+ * @param orderingKey null if the row has none
+ * @param seq the row's place in its raw topic
  */
 public record Decoded(
         RawRecord record,
@@ -32,17 +30,17 @@ public record Decoded(
     /** A hundred years: the wait that tables report for a row that never becomes due by itself. */
     private static final long FOR_EVER_MILLIS = 3_155_760_000_000L;
 
-    /** The same with other headers, from which nothing else was read. */
+    /** Replaces the headers without decoding them again. */
     public Decoded with(Headers changed) {
         return new Decoded(record.with(changed), kind, rowId, name, source, orderingKey, seq);
     }
 
-    /** The version that the row states, empty when it states none. */
+    /** The version in {@code ce_eventversion}, if present. */
     public OptionalInt statedVersion() {
         return record.headers().smallNumber(HeaderName.CE_EVENTVERSION);
     }
 
-    /** The fence; 0 on a row that was never stamped. */
+    /** The row's fencing counter; 0 if it was never stamped. */
     public int turn() {
         return record.headers().smallNumber(HeaderName.TURN).orElse(0);
     }
@@ -57,17 +55,17 @@ public record Decoded(
         return record.headers().smallNumber(HeaderName.ATTEMPT).orElse(0);
     }
 
-    /** When a command is due, in milliseconds since the epoch; at once if the record does not say. */
+    /** A command's due time in epoch milliseconds; 0 (immediately) if absent. */
     public long notBefore() {
         return record.headers().number(HeaderName.NOT_BEFORE).orElse(0);
     }
 
-    /** How long the row waits from now on, in milliseconds. */
+    /** The remaining delay, relative to now. */
     public long waitMillis() {
         return Math.max(0, record.headers().number(HeaderName.WAIT).orElse(0));
     }
 
-    /** The act of a control record. */
+    /** The action of a control record; empty for other records. */
     public String act() {
         return record.headers().text(HeaderName.CONTROL).orElse("");
     }

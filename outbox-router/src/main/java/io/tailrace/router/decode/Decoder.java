@@ -21,20 +21,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of one topic. Total: every record is decoded or malformed, none is an exception. Stateless.
+ * Validates the headers of a record and returns it as {@link Decoded} or {@link Malformed}. Never throws. Stateless.
  *
- * <p>What a kind needs besides the row's identity:
- *
- * <table>
- *   <caption>headers by kind</caption>
- *   <tr><td>command</td><td>not-before</td></tr>
- *   <tr><td>control</td><td>control, turn</td></tr>
- *   <tr><td>failed</td><td>turn, place, wait</td></tr>
- *   <tr><td>behind</td><td>turn, place</td></tr>
- *   <tr><td>early</td><td>wait</td></tr>
- *   <tr><td>done, dead</td><td>turn</td></tr>
- *   <tr><td>event, waiting, replay</td><td>nothing more</td></tr>
- * </table>
+ * <p>Every record needs a key, id, name, source and sequence number. {@link #NEEDS} lists the further headers that each
+ * kind requires.
  */
 public final class Decoder {
 
@@ -58,29 +48,31 @@ public final class Decoder {
     }
 
     /**
-     * For a raw topic: there the engine passes on what it could not map, with the reason, and its word stands.
+     * Creates a decoder for a raw topic. There, a reason header means that the engine could not map the row, so the
+     * record is malformed.
      *
-     * @param kinds that the topic carries; any other is malformed there
+     * @param kinds the accepted kinds; any other is malformed
      */
     public static Decoder ofRaw(Kind... kinds) {
         return new Decoder(EnumSet.copyOf(List.of(kinds)), true);
     }
 
     /**
-     * For what was on its way before: a reason on it tells of its last failure, unless that was the engine's.
+     * Creates a decoder for replies, replays and stored rows. Their reason header only describes the last failure,
+     * unless the record is incomplete.
      *
-     * @param kinds that come so; any other is malformed there
+     * @param kinds the accepted kinds; any other is malformed
      */
     public static Decoder ofReturned(Kind... kinds) {
         return new Decoder(EnumSet.copyOf(List.of(kinds)), false);
     }
 
-    /** Reads one record. */
     public Decoding decode(RawRecord record) {
         Headers headers = record.headers();
         Optional<Kind> kind = headers.kind().filter(kinds::contains);
         if (kind.isEmpty()) {
-            return malformed(record, "kind '%s' does not belong here".formatted(record.text(HeaderName.KIND)));
+            return malformed(
+                    record, "record kind '%s' is not expected on this topic".formatted(record.text(HeaderName.KIND)));
         }
         if (headers.text(HeaderName.REASON).isPresent() && (isRaw || isAPart(record, kind.get()))) {
             return flaggedByTheEngine(record, kind.get());
@@ -98,10 +90,10 @@ public final class Decoder {
                         record.text(HeaderName.CE_SOURCE),
                         headers.text(HeaderName.CE_PARTITIONKEY).orElse(null),
                         seq))
-                .orElseGet(() -> malformed(record, "tailrace-seq is missing or is no place"));
+                .orElseGet(() -> malformed(record, "header tailrace-seq is missing or invalid"));
     }
 
-    /** A record that brings about a bug: there is nothing to be done with it but to park it and say so. */
+    /** Wraps a record whose processing hit a bug, so that it becomes a dead letter. */
     public static Malformed givenUp(RawRecord record, ErrorTrail bug) {
         return new Malformed(record, rowIdOf(record), Reason.TIMER_ERROR, bug, "route", readableSeq(record));
     }
@@ -136,7 +128,10 @@ public final class Decoder {
         };
     }
 
-    /** In a raw topic the engine wrote the epoch and the record itself stands at the offset; anywhere else both are written down. */
+    /**
+     * In a raw topic the header holds only the epoch, and the record's offset completes it. Elsewhere the header holds
+     * both.
+     */
     private static Optional<Place> seqOf(RawRecord record, Kind kind) {
         Optional<Place> whole = record.headers().place(HeaderName.SEQ);
         if (whole.isPresent() || !isRawKind(kind)) {
@@ -150,8 +145,8 @@ public final class Decoder {
     }
 
     /**
-     * Of what the engine gave up, or what did not fit, the record holds only a part: to replay it, or to deliver it from a lane, would deliver
-     * less than was committed. Executors read an omitted payload themselves.
+     * Whether the record lost data at capture or to the size limit. Replaying or delivering it would publish less than
+     * was committed. Executors load an omitted payload themselves.
      */
     private boolean isAPart(RawRecord record, Kind kind) {
         boolean isForExecutors = kinds.contains(Kind.DEAD);

@@ -9,20 +9,24 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What may come in whole, from a topic or out of a store. A record that is larger than what this router may write would abort the transaction
- * that it is in, again and again, wherever it is to go: to its destination, to a store or to the dead letters. It can come from a raw topic
- * that takes more than this router was started for, or have waited since before the limit was lowered. So it goes on without its payload,
- * which is in its row. Pure.
+ * Drops the payload of a record that is larger than the router may write. Writing it to a topic or store would abort
+ * the transaction on every retry. The payload remains in the database row.
  *
- * @param maxBytes largest record on the wire
+ * <p>Such a record comes from a raw topic with a higher limit, or was stored before the limit was lowered. Checking on
+ * input gives the stores and all later topics one limit.
+ *
+ * @param maxBytes the maximum serialized record size
  */
 public record Door(int maxBytes) {
 
-    /** An executor takes the payload of these from the row or from the raw topic; a reason on them tells of the row's last failure. */
+    /**
+     * Executors load the payload of these kinds from the row or the raw topic. Their reason header describes the last
+     * failure and is kept.
+     */
     private static final Set<Kind> IS_COMPLETED_LATER =
             EnumSet.of(Kind.COMMAND, Kind.FAILED, Kind.BEHIND, Kind.EARLY, Kind.DONE, Kind.DEAD);
 
-    /** The record, or as much of it as may come in. */
+    /** Returns the record unchanged if it fits, otherwise without its payload. */
     public RawRecord admit(RawRecord record) {
         if (record.value() == null) {
             return record;
@@ -36,7 +40,7 @@ public record Door(int maxBytes) {
             headers.put(HeaderName.REASON, Reason.TOO_LARGE.text())
                     .put(
                             HeaderName.ERROR_MESSAGE,
-                            "the record takes %d bytes and this router %d: raise topics.max-message-bytes and start it anew"
+                            "the record has %d bytes, but this router's limit is %d: raise topics.max-message-bytes and restart the router"
                                     .formatted(bytes, maxBytes))
                     .put(HeaderName.STAGE, "route");
         }

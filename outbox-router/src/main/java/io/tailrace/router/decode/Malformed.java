@@ -6,14 +6,12 @@ import io.tailrace.contract.retry.ErrorTrail;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that no attempt can help.
+ * A record that cannot be processed and becomes a dead letter without retries.
  *
- * @param record as it was read
- * @param rowId of the row; of a record that names none, where it was read, so that its dead letter still has a key of its own
- * @param reason {@code malformed}, what the engine gave up for, or {@code timer-error} for a bug of ours
- * @param error what is wrong
- * @param stage {@code capture} when the engine saw it, {@code route} when it brought about a bug, else {@code decode}
- * @param seq the row's own place, if that much can be read
+ * @param rowId the row's id; if it has none, its topic, partition and offset, so that the dead letter has a unique key
+ * @param reason {@code malformed}, the engine's reason, or {@code timer-error} for a router bug
+ * @param stage {@code capture} if the engine rejected the row, {@code route} for a router bug, otherwise {@code decode}
+ * @param seq the row's place in its raw topic; null if unreadable
  */
 public record Malformed(
         RawRecord record,

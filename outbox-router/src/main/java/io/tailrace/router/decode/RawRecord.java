@@ -7,15 +7,12 @@ import io.tailrace.contract.record.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as it was read: the one carrier of a row through the router, from its topic into the stores and out again. Key and value
- * are never changed; what the router learns of the row it writes into the headers.
+ * A consumed Kafka record, in the form in which the router passes and stores a row. The router never rewrites the key
+ * or the payload; it adds delivery information as headers.
  *
- * @param topic it was read from
- * @param partition it was read from
- * @param offset it was read at
- * @param key ordering key, else row id; null only on a record that is not ours
- * @param value bytes of the payload, null when the payload is SQL NULL or does not travel with the record
- * @param headers business and delivery headers
+ * @param key the ordering key, or else the row id; null only if Tailrace did not write the record
+ * @param value the payload; null if it is SQL NULL or omitted
+ * @param headers the application's headers and the delivery headers
  */
 public record RawRecord(
         String topic,
@@ -38,22 +35,21 @@ public record RawRecord(
         return headers.text(name).orElse("");
     }
 
-    /** The same row with other headers. */
     public RawRecord with(Headers changed) {
         return new RawRecord(topic, partition, offset, key, value, changed);
     }
 
-    /** Word of a row of the same key, which has no payload with it. */
+    /** Returns a record with the same key, the given headers and no payload. */
     public RawRecord withoutValue(Headers about) {
         return new RawRecord(topic, partition, offset, key, null, about);
     }
 
-    /** Key, value and headers, in bytes: what the limits of a lane count. */
+    /** The size of key, value and headers, as counted toward the lane limits. */
     public int sizeInBytes() {
         return (key == null ? 0 : key.length()) + (value == null ? 0 : value.length()) + headers.sizeInBytes();
     }
 
-    /** Where the row was first read, whatever topic carries it now: {@code <topic>-<partition>@<offset>}. */
+    /** Where the row was first read, as {@code <topic>-<partition>@<offset>}. */
     public String origin() {
         return "%s-%s@%s"
                 .formatted(

@@ -1,7 +1,7 @@
 /**
- * The first step of a row in the router: from the bytes of a record to its meaning. Whatever the bytes are, there is an answer:
- * {@link io.tailrace.router.decode.Decoded}, or {@link io.tailrace.router.decode.Malformed} with the reason. Nothing here throws,
- * and nothing here knows Kafka.
+ * Validates incoming records, the first step in the router. Every record yields a {@link
+ * io.tailrace.router.decode.Decoded} or a {@link io.tailrace.router.decode.Malformed}. This package never throws for
+ * bad input and does not depend on Kafka.
  */
 @NullMarked
 package io.tailrace.router.decode;

@@ -28,18 +28,21 @@ import io.tailrace.router.decode.RawRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Composes the records that leave, dead letters excepted. Pure. */
+/**
+ * Builds the records that the router sends to destinations, executors and retry topics. See {@link DeadLetters} for
+ * dead letters.
+ */
 public final class Compose {
 
-    /** What a due command carries of its travel so far. */
+    /** The delivery headers that a dispatched command keeps. */
     private static final List<HeaderName> OF_A_DUE_COMMAND = List.of(XID, PAYLOAD, NOT_BEFORE);
 
     private Compose() {}
 
     /**
-     * An event at its destination. A replayed one says so, and, if that is written on it, that newer rows of its key were there before.
+     * Builds the record for an event's destination. A replayed event keeps its replay and late headers.
      *
-     * @param key what it is spread over partitions by there; the ordering key still stands in its headers
+     * @param key the record key at the destination; the ordering key remains in the headers
      */
     public static Outgoing routed(Decoded event, String topic, @Nullable Bytes key) {
         RawRecord record = event.record();
@@ -48,7 +51,10 @@ public final class Compose {
         return new Outgoing(topic, key, record.value(), headers);
     }
 
-    /** A command that is due: the executor takes all it needs from the row, and the place from where this record lands. */
+    /**
+     * Builds the record that dispatches a due command. The executor reads the row from its table and derives its place
+     * from this record's offset.
+     */
     public static Outgoing due(Decoded command, Place seq, String topic) {
         RawRecord record = command.record();
         Headers.Builder headers = travelling(record, OF_A_DUE_COMMAND)
@@ -60,8 +66,8 @@ public final class Compose {
     }
 
     /**
-     * A row of a subscription whose turn has come. Reason, errors and attempt of its last failure travel on: they stand on the row's
-     * record until it succeeds or fails anew. Only what spoke of the wait that is over does not.
+     * Builds the record that dispatches a row from its lane. It keeps the reason, error and attempt count of the last
+     * failure, and drops the headers of the finished wait.
      */
     public static Outgoing released(RawRecord record, String topic, Kind kind, Place place, int turn) {
         Headers headers = record.headers().toBuilder()
@@ -76,7 +82,7 @@ public final class Compose {
         return new Outgoing(topic, record.key(), record.value(), headers);
     }
 
-    /** A row that the router gives up although it has a row of its own in a handler's database: to be stamped DEAD there. */
+    /** Turns a dispatch into a request that the executor stamp the row DEAD in its table. */
     public static Outgoing buried(Outgoing released, Reason reason, ErrorTrail error, String stage) {
         Headers headers = withError(released.headers().toBuilder(), error)
                 .put(KIND, Kind.BURY.text())
@@ -86,7 +92,7 @@ public final class Compose {
         return new Outgoing(released.topic(), released.key(), released.value(), headers);
     }
 
-    /** A malformed command on its way to be stamped DEAD. */
+    /** Builds a dispatch for a command without decoding it, so that a malformed command can be stamped DEAD. */
     public static Outgoing dueAsItIs(RawRecord record, String topic, @Nullable Place seq) {
         Headers.Builder headers = travelling(record, OF_A_DUE_COMMAND);
         if (seq != null) {
@@ -96,7 +102,10 @@ public final class Compose {
                 topic, record.key(), record.value(), headers.put(TURN, 0).build());
     }
 
-    /** Shows a row that waits in the router. Its payload stays where it is: a second carrier would deliver twice. */
+    /**
+     * Builds a notice that a row waits in the router. It omits the payload, since a second copy could be delivered
+     * twice.
+     */
     public static Outgoing waiting(RawRecord record, Place seq, String topic, int attempts, long notBefore) {
         Headers headers = origin(record)
                 .put(SEQ, seq.text())
@@ -108,7 +117,7 @@ public final class Compose {
         return new Outgoing(topic, record.key(), null, headers);
     }
 
-    /** All headers of the record, and where it was first read. */
+    /** Copies the headers and adds the origin topic, partition and offset if they are absent. */
     public static Headers.Builder origin(RawRecord record) {
         Headers headers = record.headers();
         Headers.Builder with = headers.toBuilder();
@@ -120,7 +129,7 @@ public final class Compose {
         return with;
     }
 
-    /** Class and message of an error, replacing those before. */
+    /** Sets the error class and message, replacing earlier values. */
     public static Headers.Builder withError(Headers.Builder headers, ErrorTrail error) {
         return headers.put(ERROR_CLASS, error.errorClass()).put(ERROR_MESSAGE, error.message());
     }
@@ -134,9 +143,9 @@ public final class Compose {
     }
 
     /**
-     * Turns a control record or an answer into a command record. The executor reads the rest from the row.
+     * Turns a control record or a reply into a command record. The executor reads the rest from the row.
      *
-     * @param at when it is due, in milliseconds since the epoch
+     * @param at the due time in epoch milliseconds
      */
     public static RawRecord carrier(Decoded about, long at) {
         RawRecord record = about.record();

@@ -44,35 +44,36 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Composes dead letters. Key: the row id, so that the compacted topic is the set of dead letters. Value: the payload bit for bit, and
- * never null, which would be a tombstone; {@code tailrace-payload} says what the value is. Pure.
+ * Builds the records of a dead letter topic. The key is the row id, so the compacted topic holds the current dead
+ * letters. The value is the unchanged payload and never null, which would be a tombstone; {@code tailrace-payload}
+ * marks a null or omitted payload.
  *
- * <p>A letter always fits its topic, or the transaction that parks the row would fail for ever. What is too large goes by the board in
- * the order in which it is least missed: the stack and the message of the error, headers of the journey that only explain; then the
- * payload, which stays in the row and in the raw topic (a claim check); at last the row's own headers, and with them the type of the
- * content, which says that the letter is bare.
+ * <p>A dead letter must fit its topic, or its transaction would fail forever. Content is dropped in this order:
  *
- * @param topic that takes them
- * @param form of the letters
+ * <ol>
+ * <li>the stack trace, the error message and other diagnostic headers;
+ * <li>the payload, which remains in the row and the raw topic (a claim check);
+ * <li>the application's headers and the content type, whose absence marks this case.
+ * </ol>
  */
 public record DeadLetters(String topic, LetterForm form) {
 
     private static final Bytes EMPTY = Bytes.of(new byte[0]);
 
-    /** Longer ones are no ids of rows, and the key cannot be cut: two rows would share a letter. */
+    /** A longer id is invalid and is replaced by the record's position. Truncating it could give two rows the same key. */
     private static final int MAX_ID_LENGTH = 512;
 
     /** Room for the longer key of a copy, which a letter gets when another row uses its id. */
     private static final int LETTER_ID_BYTES = 18;
 
-    /** Of a header that is cut. */
+    /** The length to which oversized headers are truncated. */
     private static final int SHORT = 1024;
 
-    /** Cut first when the delivery headers are too long together: a person misses them least in this order. */
+    /** Truncated in this order when the delivery headers exceed their total limit. */
     private static final List<HeaderName> EXPENDABLE =
             List.of(STREAMS_STACKTRACE, ERROR_STACK, STREAMS_MESSAGE, ERROR_MESSAGE);
 
-    /** Without these there is no way back; each is short. */
+    /** Short headers that a replay needs. */
     private static final Set<HeaderName> ESSENTIAL = EnumSet.of(
             KIND,
             REASON,
@@ -90,9 +91,9 @@ public record DeadLetters(String topic, LetterForm form) {
             ORIGIN_OFFSET);
 
     /**
-     * The dead letter of a row.
+     * Builds the dead letter of a row.
      *
-     * @param now milliseconds since the epoch
+     * @param now epoch milliseconds
      */
     public Outgoing compose(RawRecord record, String rowId, Verdict verdict, long now) {
         Headers headers = bounded(trail(record, verdict, now));
@@ -105,7 +106,7 @@ public record DeadLetters(String topic, LetterForm form) {
         return new Outgoing(topic, key, EMPTY, fits(key, EMPTY, claim) ? claim : bare(claim));
     }
 
-    /** Removes a dead letter. The headers say which one, since several rows may share the id. */
+    /** Builds the tombstone of a dead letter. The headers identify the row, since several rows may share the id. */
     public Outgoing tombstone(String rowId, Headers row) {
         Headers.Builder identity = Headers.builder();
         List.of(HeaderName.CE_SOURCE, SEQ, HeaderName.CE_PARTITIONKEY)
@@ -115,13 +116,13 @@ public record DeadLetters(String topic, LetterForm form) {
 
     private Headers trail(RawRecord record, Verdict verdict, long now) {
         Headers before = record.headers();
-        // An executor's answer tells when its handler failed; what the router gives up fails now.
+        // An executor's reply has the time of the handler's failure. A row that the router rejects fails now.
         boolean isAnswer = before.kind().filter(Kind.DEAD::equals).isPresent();
         String failedAt = (isAnswer ? before.text(FAILED_AT) : Optional.<String>empty()).orElse(Long.toString(now));
         Headers.Builder headers = Compose.withError(Compose.origin(record), verdict.error())
                 .remove(WAIT)
                 .remove(BEHIND)
-                // Whether a key stops here is no matter of the letter: it would be wrong once the key was let go on.
+                // This header would be wrong once an operator lets the key continue.
                 .remove(HALTS)
                 .remove(CONTROL)
                 .remove(NOT_BEFORE)
@@ -155,7 +156,7 @@ public record DeadLetters(String topic, LetterForm form) {
                 .build();
     }
 
-    /** Without a word on the record a null value is the payload NULL; the engine and executors always leave one. */
+    /** Without the payload header, a null value means SQL NULL. The engine and executors always mark an omitted payload. */
     private static String payloadOf(RawRecord record) {
         return record.headers().text(PAYLOAD).orElse(record.value() == null ? "null" : "inline");
     }
@@ -182,7 +183,7 @@ public record DeadLetters(String topic, LetterForm form) {
         return shortened(claim.known().without(CONTENT_TYPE));
     }
 
-    /** Each header that Tailrace knows cut short; what has no name of ours is the row's own. */
+    /** Truncates Tailrace's headers and leaves the application's headers unchanged. */
     private static Headers shortened(Headers headers) {
         Headers.Builder cut = headers.toBuilder();
         for (HeaderName name : HeaderName.values()) {

@@ -1,9 +1,9 @@
 package io.tailrace.router.deliver;
 
 /**
- * What dead letters look like.
+ * The size limit and header options of dead letter records.
  *
- * @param maxBytes largest record on the wire that their topics take
- * @param streamsHeaders whether the trail stands there a second time, under the names of Kafka Streams
+ * @param maxBytes the maximum serialized size that the dead letter topics accept
+ * @param streamsHeaders whether the error is repeated under the header names of Kafka Streams
  */
 public record LetterForm(int maxBytes, boolean streamsHeaders) {}

@@ -7,12 +7,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to be written.
+ * A Kafka record that the router is about to send.
  *
- * @param topic to write it to
- * @param key which also chooses the partition
- * @param value null for a tombstone, or a payload that is SQL NULL
- * @param headers as the reader shall see them
+ * @param key also selects the partition
+ * @param value null for a tombstone, or if the payload is SQL NULL or omitted
  */
 public record Outgoing(
         String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {
@@ -22,7 +20,7 @@ public record Outgoing(
         Objects.requireNonNull(headers, "headers");
     }
 
-    /** The most bytes this record takes on the wire. */
+    /** An upper bound of the serialized size in bytes. */
     public int sizeOnWire() {
         return WireSize.of(key, value, headers);
     }

@@ -30,13 +30,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the secrets out of copies.
+ * Removes secrets from audit copies and dead letters, and builds the requests to scrub finished rows.
  *
- * @param secrets by name
- * @param topics of the namespace
- * @param maxBytes what the audit feed takes
- * @param scrubs whether somebody waits to hear which rows are done
- * @param subscriptions whose handlers may still need the row of an event that is delivered
+ * @param maxBytes the record size limit of the audit feed
+ * @param scrubs whether scrubbing is enabled
+ * @param subscriptions their handlers may still need the row of a delivered event
  */
 public record Redaction(
         Secrets secrets, Topics topics, int maxBytes, boolean scrubs, List<SubscriptionConfig> subscriptions) {
@@ -48,10 +46,10 @@ public record Redaction(
     }
 
     /**
-     * The copy of a delivered event for the audit feed. Without secrets it is the payload, byte for byte; with them only they are cut
-     * out; a payload out of which they cannot be cut is left out, and {@code tailrace-payload} says so.
+     * Builds the audit feed's copy of a delivered event. Apart from the secrets, the payload is unchanged. If they
+     * cannot be removed, the payload is omitted and marked in {@code tailrace-payload}.
      *
-     * @param delivered one record for each destination, in the order of the route; they differ in nothing else
+     * @param delivered one record per destination, in route order; they differ only in their topic
      */
     public Outgoing auditCopy(Decoded event, List<Outgoing> delivered) {
         Outgoing first = delivered.get(0);
@@ -64,7 +62,7 @@ public record Redaction(
         }
         return paths.cut(payload, first.headers().text(CONTENT_TYPE).orElse(null))
                 .map(cut -> auditRecord(event, cut, headers.put(PAYLOAD, "inline")))
-                // A null in the place of a digit makes it longer.
+                // Redaction can enlarge the payload: null is longer than a digit.
                 .filter(copy -> copy.sizeOnWire() <= maxBytes)
                 .orElseGet(() -> auditRecord(event, null, headers.put(PAYLOAD, "omitted")));
     }
@@ -74,8 +72,8 @@ public record Redaction(
     }
 
     /**
-     * Says that an event with secrets is delivered and its row needs them no more; empty when nobody waits to hear it, or a subscription takes
-     * the event: then its secrets go with its row, or when its dead letter has had its time.
+     * Builds the request to scrub a delivered event. Empty if scrubbing is off, the event has no secrets, or a
+     * subscription handles it. In the last case the secrets remain until the row is purged or its dead letter expires.
      */
     public Optional<Outgoing> doneNote(Decoded event) {
         return scrubs && !secrets.ofEvent(event.name()).isEmpty() && !isSubscribed(event)
@@ -83,7 +81,7 @@ public record Redaction(
                 : Optional.empty();
     }
 
-    /** Says that a command with secrets was cancelled and will not run; empty when nobody waits to hear it. */
+    /** Builds the request to scrub a cancelled command. Empty if scrubbing is off or the command has no secrets. */
     public Optional<Outgoing> cancelNote(Decoded control) {
         return scrubs && !secrets.ofCommand(control.name()).isEmpty()
                 ? Optional.of(note(control, Topics.COMMANDS, done(control).put(TURN, control.turn())))
@@ -116,7 +114,7 @@ public record Redaction(
         return new Outgoing(topics.retry(x), about.record().key(), null, headers.build());
     }
 
-    /** The record as its dead letter may show it: that of a row with secrets holds no payload, only what leads to the row. */
+    /** Redacts a record for its dead letter. A row with secrets loses its whole payload, but can still be identified. */
     public RawRecord forDeadLetter(String x, RawRecord record) {
         SecretPaths paths = pathsOf(x, record);
         if (paths.isEmpty()) {
@@ -129,7 +127,7 @@ public record Redaction(
         return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
     }
 
-    /** An error as a dead letter may tell it. */
+    /** Masks the row's secrets in the error message and stack trace. */
     public ErrorTrail forDeadLetter(String x, RawRecord record, ErrorTrail error) {
         Headers headers = record.headers();
         Veil veil = pathsOf(x, record)

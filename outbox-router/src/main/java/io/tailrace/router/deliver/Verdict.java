@@ -7,13 +7,10 @@ import io.tailrace.router.decode.Malformed;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a row was given up.
+ * The reason, last error and attempt count that are recorded in a dead letter.
  *
- * @param reason in a word
- * @param attempts used
- * @param error the last one
- * @param stage that failed: capture, decode, decide, publish, timer or handler
- * @param seq the row's own place, if it could be read: a replay keeps it
+ * @param stage the stage that failed, such as capture, decode, decide, timer or handler
+ * @param seq the row's place in its raw topic, which a replay keeps; null if unreadable
  */
 public record Verdict(
         Reason reason,
@@ -22,7 +19,6 @@ public record Verdict(
         String stage,
         @Nullable Place seq) {
 
-    /** The same with the error told otherwise. */
     public Verdict with(ErrorTrail told) {
         return new Verdict(reason, attempts, told, stage, seq);
     }

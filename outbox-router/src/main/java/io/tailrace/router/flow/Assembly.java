@@ -7,14 +7,10 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * What all tasks of a router share.
+ * The configuration and services that all stream tasks of one router share.
  *
- * @param topics of the namespace
- * @param subscriptions of events, by name
- * @param decider about events and commands
- * @param rules of rows
- * @param metrics of all tasks
- * @param clock the only one
+ * @param subscriptions the names of the configured subscriptions
+ * @param clock the tasks' only source of time
  */
 public record Assembly(
         Topics topics,

@@ -28,9 +28,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands until they are due, and what their tables say of them later. A command that waits for its {@code run_at} blocks nobody.
- * What the router must give up is not parked here: its row is the truth about it, so it is sent to be stamped DEAD, and the answer
- * brings the dead letter.
+ * Schedules commands until they are due, and applies control messages such as cancel and reschedule. A command that
+ * waits for its {@code run_at} does not block its key.
+ *
+ * <p>The router writes no dead letter for a command that it rejects, because the table is authoritative. An executor
+ * stamps the row DEAD, and its reply produces the dead letter. That request goes through the commands topic, since only
+ * an offset there gives the row a place.
  */
 final class CommandFlow {
 
@@ -40,7 +43,7 @@ final class CommandFlow {
 
     private final Surroundings task;
     private final Subscriptions subscriptions;
-    /** Has the same commands once they are stamped. */
+    /** Handles commands after their first stamp. */
     private final SubscriptionFlow subscription;
 
     private final Parking parking;
@@ -56,7 +59,7 @@ final class CommandFlow {
         this.dueTopic = task.topics.commands();
     }
 
-    /** A command row as it was committed, or word of a change to one. */
+    /** Plans a record of the raw topic: a new command or a control message. */
     Deed arrived(RawRecord record) {
         return RAW.decode(record)
                 .match(
@@ -64,12 +67,11 @@ final class CommandFlow {
                         this::park);
     }
 
-    /** A command whose time has come. */
     Deed due(Due.Command command) {
         return routeOrPark(command.record(), command.at());
     }
 
-    /** A command at whose time something was thrown. */
+    /** Rejects a due command whose dispatch hit a bug. */
     Deed giveUp(Due.Command command, ErrorTrail bug) {
         RawRecord record = command.record();
         Place seq = record.headers().place(HeaderName.SEQ).orElse(command.seq());
@@ -85,11 +87,11 @@ final class CommandFlow {
     }
 
     /**
-     * A command falls due at its run_at, but not before its commit: the default run_at is the start of the transaction, and must not change
-     * commit order. It is dispatched at once if it was due at its commit and no earlier command waits. One that is never due is not kept:
-     * only a change of its row can bring it on, and that comes with a carrier of its own.
+     * A command is due at its run_at, but not before its commit: the default run_at is the start of the transaction and
+     * must not change commit order. It is dispatched immediately if it was due at its commit and no earlier command
+     * waits. A command that is never due is not stored, since a change to its row brings a new record.
      *
-     * @param isChange whether the row was there before: what waits of it is replaced, or goes
+     * @param isChange whether an existing row was changed; its scheduled entry is then replaced or removed
      */
     private Deed schedule(Decoded command, RawRecord record, long at, boolean isChange) {
         long now = task.now();
@@ -102,7 +104,7 @@ final class CommandFlow {
         }
         long position = isDue ? clock.queuePosition(committed, now) : at;
         Due.Command wanted = new Due.Command(position, command.seq(), command.turn(), command.rowId(), record);
-        // An overdue row goes even if a higher turn of it waits: a failover may have lost that turn.
+        // Dispatch an overdue row even if a higher revision is scheduled: a failover may have lost that revision.
         boolean isOverdue = isChange && command.act().equals("wake");
         if (!isOverdue && task.agenda.covers(wanted, isChange)) {
             return Deed.NONE;
@@ -122,7 +124,6 @@ final class CommandFlow {
         return CommitTime.of(record.headers()).orElse(otherwise) + 1;
     }
 
-    /** What waits of a row, and its payload with it. */
     private Runnable forget(Decoded command) {
         return () -> task.agenda.forget(command.source(), command.rowId());
     }
@@ -140,7 +141,7 @@ final class CommandFlow {
         });
     }
 
-    /** What was due before it was committed is late by what we took, which the engine's lag shows, not by its run_at. */
+    /** The delay since the due time. Zero for an unscheduled command, whose delay shows in the engine's lag. */
     private Duration lateness(long dueAt) {
         boolean wasScheduled = dueAt > 0;
         return wasScheduled ? Duration.ofMillis(Math.max(0, task.now() - dueAt)) : Duration.ZERO;
@@ -149,8 +150,8 @@ final class CommandFlow {
     private Deed change(Decoded control) {
         Optional<Place> place = control.place();
         return switch (control.act()) {
-            // The row guards itself. If it heads a lane, the sooner it is found cancelled the sooner the key goes on.
-            // If it is on none, nobody finds it any more: its secrets do not stay that long.
+            // The row's status already prevents a run. On a lane, dispatch it now to unblock the key. Otherwise no
+            // executor will see it again, so request the scrubbing of its secrets here.
             case "cancel" ->
                 place.map(at -> cancelled(control, at))
                         .orElseGet(() -> checkingStop(
@@ -162,7 +163,7 @@ final class CommandFlow {
                                         .orElse(Deed.NONE)))
                         .then(forget(control));
             case "reschedule", "run-now" -> retime(control, LaneEvent.Kind.RETIMED, control.notBefore());
-            // Rows that are overdue by their table and that nobody seems to have.
+            // The row is overdue in its table and appears to be lost.
             case "wake" -> woken(control);
             case "requeue" -> requeue(control);
             case "skip" -> place.map(at -> skipped(control, at)).orElse(Deed.NONE);
@@ -172,8 +173,8 @@ final class CommandFlow {
     }
 
     /**
-     * A row that has a place waits on its lane. One that has none gets a carrier that replaces what waits of it; if that is on its way
-     * already, the row lets only one of them run.
+     * Reschedules a row on its lane, or replaces its index entry if it has no place. If the old entry was already
+     * dispatched, the table lets only one of the two run.
      */
     private Deed retime(Decoded control, LaneEvent.Kind kind, long at) {
         return control.place()
@@ -182,7 +183,7 @@ final class CommandFlow {
                 .then(() -> task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
     }
 
-    /** A dead one is cancelled when its letter is discarded. */
+    /** Also handles stopped rows: discarding a dead letter cancels its command. */
     private Deed cancelled(Decoded control, Place at) {
         return subscription.isHalted(control, at)
                 ? tellLane(control, LaneEvent.Kind.SKIPPED, at, 0)
@@ -191,8 +192,8 @@ final class CommandFlow {
     }
 
     /**
-     * Its table has a new turn for it, at which its key goes on. If nobody here knows yet that it is dead, it is asked at that turn, and
-     * the answer is all that counts.
+     * A skip raises the row's revision. If the row is not yet stopped here, it is dispatched at that revision and the
+     * reply decides.
      */
     private Deed skipped(Decoded control, Place at) {
         LaneEvent.Kind kind = subscription.isHalted(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RETIMED;
@@ -204,15 +205,15 @@ final class CommandFlow {
                 control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.checkHead(control)));
     }
 
-    /** Also asks the table about the row at which the key is stopped, if it is: a failover may have lost that row's death. */
+    /** If the key is stopped, also has an executor recheck the stopped row: a failover may have lost its DEAD stamp. */
     private Deed checkingStop(Decoded control, Deed deed) {
         // A row without a place comes after all rows of its lane.
         return deed.and(subscription.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
     }
 
     /**
-     * An event that was held is to run. It waits on a lane of its subscription, which is in this task: both topics are partitioned by the
-     * ordering key. If that subscription is not configured any more, it waits until it is back.
+     * Resumes a paused event. Its lane is in this task, because both topics are partitioned by the ordering key. If the
+     * subscription is no longer configured, the event waits until it is.
      */
     private Deed runEvent(Decoded control) {
         SubscriptionFlow flow = subscriptions.served(control.record().text(HeaderName.SUBSCRIPTION));
@@ -222,8 +223,10 @@ final class CommandFlow {
     }
 
     /**
-     * Out of the dead letters and onto its lane, in one transaction; heard twice, it is done once. An executor that met the row may have been
-     * faster than the log: the row is on its lane at this very turn, and its letter is there still.
+     * Deletes the dead letter and queues the row in one transaction. Idempotent.
+     *
+     * <p>An executor's reply can overtake the control message. The row is then already on its lane at this revision,
+     * but its dead letter must still be deleted.
      */
     private Deed requeue(Decoded control) {
         Optional<Place> place = control.place();
@@ -255,7 +258,10 @@ final class CommandFlow {
         return task.lanes.hear(subscription.laneOf(control), event, task.now());
     }
 
-    /** Only what names a row can be stamped; the rest is parked here. */
+    /**
+     * Has an executor stamp a malformed command DEAD. Other records, and commands without an id, become dead letters
+     * directly.
+     */
     Deed park(Malformed malformed) {
         RawRecord record = malformed.record();
         if (record.is(Kind.CONTROL)) {

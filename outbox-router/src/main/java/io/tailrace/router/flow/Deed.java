@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The complete plan for a record. Everything that can fail because of the row has happened; nothing is sent or written yet.
+ * The records to send and the state changes to make for one input record or timer. Everything that a bad row can break
+ * happens while the plan is built, before anything is sent or written.
  *
  * @param records sent first, in this order
- * @param laneChange settled second; it may dispatch more rows
+ * @param laneChange applied second; it may dispatch more rows
  * @param after run last: writes to the other stores, metrics and log lines
  */
 record Deed(List<Outgoing> records, Consumer<Budget> laneChange, Runnable after) {

@@ -65,12 +65,11 @@ final class EventFlow extends LaneFlow {
         this.jitter = new SplittableRandom(task.now());
     }
 
-    /** A record of the raw topic. */
     Deed arrived(RawRecord record) {
         return RAW.decode(record).match(event -> admit(event, LaneEvent.Kind.ARRIVED), this::park);
     }
 
-    /** A record of the retry topic: a replay, an operator's action, or one of the router's own notes. */
+    /** Plans a record of the retry topic: a replay or an operator's action. The router's own notices are ignored. */
     Deed returned(RawRecord record) {
         if (record.is(Kind.WAITING) || record.is(Kind.DONE)) {
             return Deed.NONE;
@@ -85,7 +84,7 @@ final class EventFlow extends LaneFlow {
         return deletesLetter ? deed.then(() -> passed.redeemed(laneOf(control))) : deed;
     }
 
-    /** A replay has all attempts again. The last error stays on it until it succeeds or fails. */
+    /** Resets the attempt count. The record keeps its last error until the next attempt ends. */
     private Deed replay(Decoded event) {
         return admit(event.with(event.record().headers().without(HeaderName.ATTEMPT)), LaneEvent.Kind.REVIVED);
     }
@@ -113,7 +112,7 @@ final class EventFlow extends LaneFlow {
         return attempt.deed().and(settle(lane, event));
     }
 
-    /** Attempts a row of a lane in place. A row that moves to another lane goes on with a later tick. */
+    /** Attempts a row of a lane synchronously. A row that moves to another lane continues in a later tick. */
     @Override
     public Optional<LaneEvent> release(LaneKey lane, LaneRow row) {
         Attempt attempt =
@@ -155,7 +154,7 @@ final class EventFlow extends LaneFlow {
         return new Attempt(counted, end.outcome(), end.waitsOn());
     }
 
-    /** A replayed event says whether newer events of its key were delivered before it. */
+    /** Marks a replayed event as late if newer events of its key were delivered before it. */
     private Decoded markLate(LaneKey lane, Decoded event) {
         if (event.orderingKey() == null || !event.record().has(HeaderName.REPLAY_ID)) {
             return event;
@@ -201,7 +200,7 @@ final class EventFlow extends LaneFlow {
                         : laneOf(event));
     }
 
-    /** The first stored wait stands for all waits for the first check of the destination. */
+    /** All waits for the first check of the destination count as one stored wait, which is subtracted here. */
     private static int timesFoundDown(LaneRow row) {
         return Math.max(0, row.standing().waits() - 1);
     }
@@ -218,7 +217,7 @@ final class EventFlow extends LaneFlow {
     private void retried(Decoded event, Decision.Retry retry) {
         task.metrics.retried(Topics.EVENTS);
         LOG.warn(
-                "Attempt failed: rowId={} key={} attempt={} reason={} name={}; tried again at {}, its key waits",
+                "Attempt failed: rowId={} key={} attempt={} reason={} name={}; its key is blocked until the retry at {}",
                 OneLine.of(event.rowId()),
                 OneLine.of(event.orderingKey()),
                 retry.attempts(),
@@ -245,7 +244,10 @@ final class EventFlow extends LaneFlow {
         return Deed.send(Compose.waiting(record, seq, task.topics.retry(channel), attempts, until));
     }
 
-    /** Gives up a record on arrival. It can stop its key only if it has a place, and the id and source by which an operator names it. */
+    /**
+     * Plans the dead letter of a malformed record. It can stop its key only if it has a place, and the id and source
+     * that an operator needs to skip it.
+     */
     Deed park(Malformed malformed) {
         RawRecord record = malformed.record();
         if (record.is(Kind.CONTROL)) {

@@ -16,10 +16,13 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The part that all channels have in common: lanes, dead letters, and operators' actions on stopped keys. */
+/**
+ * Base class of the flows that queue the rows of blocked keys; it handles lane updates and the operator actions skip
+ * and discard.
+ */
 abstract class LaneFlow implements Releaser {
 
-    static final ErrorTrail OVERFLOW = ErrorTrail.of("LaneOverflow", "the lane of its key is over its limits");
+    static final ErrorTrail OVERFLOW = ErrorTrail.of("LaneOverflow", "too many rows or bytes are waiting for this key");
 
     private static final Logger LOG = LoggerFactory.getLogger(LaneFlow.class);
 
@@ -46,7 +49,7 @@ abstract class LaneFlow implements Releaser {
         return LaneKey.of(channel, row.source(), row.orderingKey(), row.rowId());
     }
 
-    /** Plans to write the change, and to dispatch the rows that may go then. */
+    /** Plans to store the change and to dispatch the rows that it unblocks. */
     final Deed settle(Change change) {
         return new Deed(List.of(), budget -> task.lanes.settle(change, this, budget), () -> {});
     }
@@ -55,7 +58,10 @@ abstract class LaneFlow implements Releaser {
         return settle(task.lanes.hear(lane, event, task.now()));
     }
 
-    /** The record that stays on the lane for a row that stops its key. It has no payload, so it fits where the row does not. */
+    /**
+     * Builds the record that stays on the lane for a row that stops its key. It takes a few hundred bytes, so it fits
+     * even on a full lane. It has no payload, so only the dead letter can replay the row.
+     */
     static RawRecord marker(RawRecord record) {
         Headers.Builder headers = Headers.builder();
         IDENTITY.forEach(
@@ -84,7 +90,7 @@ abstract class LaneFlow implements Releaser {
         String key = OneLine.of(control.orderingKey());
         if (row == null || row.state() != RowState.HALTED || !found.equals(control.rowId())) {
             return Deed.run(() -> LOG.info(
-                    "Lane command did nothing, the key does not stop at this row: act={} rowId={} key={} there={} state={}",
+                    "Action ignored, because the key is not stopped at this row: act={} rowId={} key={} there={} state={}",
                     control.act(),
                     rowId,
                     key,
@@ -95,8 +101,8 @@ abstract class LaneFlow implements Releaser {
                 .and(discards ? parking.tombstone(control) : Deed.NONE)
                 .then(ifRemoved)
                 .then(() -> LOG.info(
-                        "Key stops no more at this row, its dead letter {}: of={} rowId={} key={}",
-                        discards ? "is gone" : "stays",
+                        "Key is no longer stopped at this row; its dead letter {}: of={} rowId={} key={}",
+                        discards ? "is deleted" : "stays",
                         channel,
                         rowId,
                         key));

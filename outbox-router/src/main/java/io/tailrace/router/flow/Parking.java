@@ -45,20 +45,22 @@ final class Parking {
         return letter(row.record(), row.rowId(), Verdict.of(row, attempts));
     }
 
-    /** A control record with an action of a newer release. */
+    /** Plans the dead letter of a control record whose action comes from a newer release. */
     Deed unknown(Decoded control) {
-        String problem =
-                "control act '%s' is not known to this release: give it again once a release that knows it runs"
-                        .formatted(OneLine.of(control.act()));
+        String problem = "control action '%s' is not known to this release: upgrade the router and repeat the action"
+                .formatted(OneLine.of(control.act()));
         return aboutRow(control.record(), Reason.MALFORMED, ErrorTrail.of("UnknownAct", problem), control.seq());
     }
 
-    /** A control record or an answer that cannot be read. */
+    /**
+     * Plans the dead letter of an unreadable control record or reply. The row is not retried immediately, because the
+     * executor would repeat the reply in a tight loop.
+     */
     Deed unreadable(Malformed message) {
         return aboutRow(message.record(), message.reason(), message.error(), message.seq());
     }
 
-    /** Keyed by where it was read. Under the row's id it would replace the row's own dead letter. */
+    /** Keyed by topic, partition and offset. Under the row's id it would replace the row's own dead letter. */
     private Deed aboutRow(RawRecord record, Reason reason, ErrorTrail error, @Nullable Place seq) {
         return letter(record, record.origin(), new Verdict(reason, 0, error, "control", seq));
     }
@@ -68,7 +70,10 @@ final class Parking {
         return Deed.send(letters.tombstone(row.rowId(), row.record().headers()));
     }
 
-    /** Only explains: what goes wrong here must not keep a row from being parked that is parked because of just that. */
+    /**
+     * Adds the informational destination header. Errors are only logged, because the same routing bug may be the cause
+     * of this dead letter.
+     */
     private RawRecord withDestination(RawRecord record) {
         Headers headers = record.headers().without(HeaderName.DESTINATION);
         try {
@@ -76,7 +81,9 @@ final class Parking {
                     .map(topic -> headers.with(HeaderName.DESTINATION, topic))
                     .orElse(headers));
         } catch (RuntimeException bug) {
-            LOG.warn("Where a row was to go cannot be told: {}", bug.toString());
+            LOG.warn(
+                    "Cannot determine the row's destination; its dead letter is written without it: {}",
+                    bug.toString());
             return record.with(headers);
         }
     }

@@ -21,17 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The router of one task: takes its records and its ticks, one at a time. What is due fires before a record is looked at, so that a
- * row that was waiting is never overtaken by one that has just come.
+ * Processes the records and timer ticks of one Kafka Streams task, passing each record to the flow for its topic. Due
+ * work runs first, so that a new row never overtakes a waiting one. Not thread-safe.
  */
 public final class Router {
 
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
-    /** Of {@link #nextDue()}: nothing waits for an instant. */
+    /** Returned by {@link #nextDue()} when nothing is scheduled. */
     public static final long NOTHING_DUE = Agenda.NOTHING_DUE;
 
-    /** What a record may set going before the next is read: a fraction of a tick. */
+    /** The work that one record may trigger before the next is read; a fraction of a tick's budget. */
     private static final int ROWS_PER_RECORD = 128;
 
     private static final long MILLIS_PER_RECORD = 5;
@@ -42,10 +42,9 @@ public final class Router {
     private static final long MILLIS_PER_TICK = 15;
 
     /**
-     * Plans what is to be done about the records of one topic.
+     * Plans the records of one topic.
      *
-     * @param plan looks at a record
-     * @param park gives one up at which something unforeseen was thrown
+     * @param park plans the rejection of a record for which {@code plan} threw
      */
     private record Intake(Function<RawRecord, Deed> plan, Function<Malformed, Deed> park) {}
 
@@ -85,12 +84,14 @@ public final class Router {
         intakes.put(topics.retry(Topics.EVENTS), new Intake(this::returned, events::park));
     }
 
-    /** The stores are not written in transactions: what a crash has left of a change is made whole before anything is done. */
+    /**
+     * Requests a repair of the lanes before the first record or tick. Needed if the stores are not written in
+     * transactions.
+     */
     public void storesMayBeTorn() {
         mayBeTorn = true;
     }
 
-    /** A record was read. */
     public void take(RawRecord record) {
         look();
         Intake intake = intakes.computeIfAbsent(record.topic(), this::answersOn);
@@ -104,12 +105,13 @@ public final class Router {
         deed.perform(task.output, budget);
     }
 
-    /** Serves every subscription that answers, also one that only other routers are configured with. */
+    /** Serves every subscription that replies, even one that only other routers are configured with. */
     private Intake answersOn(String topic) {
         String[] parts = topic.split("\\.", -1);
         if (parts.length != 3 || !topic.equals(topics.retry(parts[1]))) {
             throw new IllegalStateException(
-                    "topic %s is read, but no flow takes it; the topology and the flows disagree".formatted(topic));
+                    "the topology reads topic %s, but no flow handles it; this is a bug in the router"
+                            .formatted(topic));
         }
         SubscriptionFlow flow = subscriptions.serve(parts[1]);
         return new Intake(flow::answered, flow::park);
@@ -129,18 +131,21 @@ public final class Router {
         }
     }
 
-    /** When the next tick is wanted, in milliseconds since the epoch; {@link #NOTHING_DUE} when none is. */
+    /** The time of the next tick in epoch milliseconds; {@link #NOTHING_DUE} if nothing is scheduled. */
     public long nextDue() {
         return dueClock.nextAt();
     }
 
-    /** Fires what is due, as far as the budget of a tick goes. */
+    /** Fires due timers and commands, within the budget of one tick. */
     public void tick() {
         look();
         fire(budget(ROWS_PER_TICK, MILLIS_PER_TICK));
     }
 
-    /** Before anything is done: stores can be written now, and not yet when the task is opened. */
+    /**
+     * Initializes the task on first use, since the stores are not writable when it is opened. Then checks for a clock
+     * rollback.
+     */
     private void look() {
         long now = task.now();
         if (!hasBegun) {
@@ -149,9 +154,7 @@ public final class Router {
         }
         long back = latest.passed(now);
         if (back > 0) {
-            LOG.warn(
-                    "Clock is behind the last one that this task has seen; what waits is looked at again: behindMs={}",
-                    back);
+            LOG.warn("Clock moved backwards for this task; waiting rows are checked again: behindMs={}", back);
             task.lanes.wakeAll(any -> true, now);
             task.agenda.clockWasSetBack(now, this::admitted);
         }
@@ -194,7 +197,7 @@ public final class Router {
         }
     }
 
-    /** It may have been stored under a higher limit. */
+    /** Applies the current size limit, since the command may have been stored under a higher one. */
     private Due.Command admitted(Due.Command stored) {
         return stored.with(task.rules.door().admit(stored.record()));
     }

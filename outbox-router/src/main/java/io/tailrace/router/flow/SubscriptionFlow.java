@@ -27,11 +27,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans for the rows that executors run: commands, or the events of one subscription. Executors answer on the retry topic; lanes dispatch
- * to the redelivery topic, and repeat a dispatch that gets no answer.
+ * Handles executors' replies and schedules retries for one channel: commands, or the events of one subscription.
+ * Executors reply on the retry topic. Lanes dispatch to the redelivery topic, and repeat a dispatch that gets no reply.
  *
- * <p>The handler's database guarantees order and single execution; the router only keeps the timers. When a failover has lost a stamp,
- * the lane dispatches the row again, and the executor answers with what the table holds.
+ * <p>The handler's database guarantees order and single execution; the router only keeps the timers. When a failover
+ * has lost a stamp, the lane dispatches the row again, and the executor replies with the state in the table.
  */
 final class SubscriptionFlow extends LaneFlow {
 
@@ -42,10 +42,10 @@ final class SubscriptionFlow extends LaneFlow {
     private static final Decoder OF_EVENTS = Decoder.ofReturned(
             Kind.FAILED, Kind.BEHIND, Kind.EARLY, Kind.DONE, Kind.DEAD, Kind.REPLAY, Kind.WAITING, Kind.CONTROL);
 
-    /** Short against the second that an executor waits out itself, and longer than most answers take. */
+    /** Well below the one second that an executor waits by itself, and longer than most replies take. */
     private static final long STEP_MILLIS = 100;
 
-    /** A longer wait is cut: if a failover loses its stamp, no resume finds the row. */
+    /** Caps the first wait: if a failover loses the row's stamp, no resume will find the row. */
     private static final long FIRST_CHECK_MILLIS = Duration.ofHours(1).toMillis();
 
     /** A failover loses recent commits, so a stamp that was confirmed once is checked rarely. */
@@ -60,7 +60,7 @@ final class SubscriptionFlow extends LaneFlow {
         this.redeliveryTopic = task.topics.redelivery(channel);
     }
 
-    /** A record of the retry topic: an executor's answer, a replay, or an operator's action. */
+    /** Plans a record of the retry topic: an executor's reply, a replay, or an operator's action. */
     Deed answered(RawRecord record) {
         return (isOfEvents ? OF_EVENTS : OF_COMMANDS).decode(record).match(this::plan, this::park);
     }
@@ -78,7 +78,7 @@ final class SubscriptionFlow extends LaneFlow {
         return place == null ? withoutPlace(answer) : onLane(answer, place);
     }
 
-    /** Fences answers for rows that have left their lane. A lane fences its own rows. */
+    /** Fences replies for rows that have left their lane. A lane fences its own rows. */
     private boolean isOutdated(Decoded answer, @Nullable Place place) {
         return answer.kind() != Kind.REPLAY
                 && answer.kind() != Kind.DONE
@@ -148,11 +148,11 @@ final class SubscriptionFlow extends LaneFlow {
             case DEAD -> stopsKey(answer) ? LaneEvent.Kind.HALTED : LaneEvent.Kind.DEAD;
             // The row of an event keeps the revision of its death until an executor has the replay.
             case REPLAY -> isHalted(answer, place) ? LaneEvent.Kind.REVIVED : LaneEvent.Kind.REPLAYED;
-            default -> throw new IllegalStateException("the decoder passed '" + answer.kind() + "' as an answer");
+            default -> throw new IllegalStateException("the decoder passed '" + answer.kind() + "' as a reply");
         };
     }
 
-    /** A row is due at once if a resume has overtaken this answer. */
+    /** A row is due immediately if a resume has overtaken this reply. */
     private long dueAt(Decoded answer) {
         if (task.finished.wasLetGo(channel, answer.source(), answer.rowId(), answer.turn())) {
             return task.now();
@@ -166,8 +166,8 @@ final class SubscriptionFlow extends LaneFlow {
     }
 
     /**
-     * Schedules a command that was dispatched early. Rounding merges several answers for one row; the executor waits out the difference.
-     * A command that is never due is not kept: a change of its row brings a new record.
+     * Reschedules a command that was dispatched early. Rounding merges several replies for one row; the executor waits
+     * for the remainder. A command that is never due is not stored, since a change to its row brings a new record.
      */
     private Deed scheduleAgain(Decoded early) {
         if (early.waitsForEver()) {
@@ -201,8 +201,8 @@ final class SubscriptionFlow extends LaneFlow {
     }
 
     /**
-     * Resumes a held event. The control record lacks the event, so one that is on no lane cannot be sent. Either the answer that held it
-     * is still to come, and then does not wait, or upkeep sends it.
+     * Resumes a paused event. The control record lacks the payload, so an event that is on no lane cannot be
+     * dispatched. Either its reply is still in transit and will be due on arrival, or upkeep dispatches it.
      */
     Deed resume(Decoded control, Place place) {
         return stored(control, place) == null
@@ -211,7 +211,10 @@ final class SubscriptionFlow extends LaneFlow {
                         laneOf(control), LaneEvent.of(LaneEvent.Kind.RETIMED, place, control.turn(), control.record()));
     }
 
-    /** The table treats a row as live. If its key is stopped at or before it here, asks an executor whether that still holds. */
+    /**
+     * Called for a row that its table treats as live. If the key is stopped here at or before that row, has an executor
+     * recheck the stopped row.
+     */
     Deed checkStop(Decoded row, Place place) {
         LaneRow head = task.lanes.head(laneOf(row));
         return head != null && head.state() == RowState.HALTED && head.place().compareTo(place) <= 0
@@ -227,7 +230,7 @@ final class SubscriptionFlow extends LaneFlow {
         }
     }
 
-    /** Removes the head if its command has another place by now, or none. No answer would name the former place again. */
+    /** Removes the head if its command now has another place, or none. No reply would refer to the old place again. */
     private void dropFormerPlace(Decoded answer) {
         LaneRow head = isOfEvents || answer.kind() == Kind.DONE ? null : task.lanes.head(laneOf(answer));
         if (head != null
@@ -239,8 +242,11 @@ final class SubscriptionFlow extends LaneFlow {
     }
 
     /**
-     * Asks for a command that blocks its key and is on no lane. At revision 0 it does not run; the executor answers with its stamp. Only
-     * its id, source and key are known. Without a name it counts as having the secrets of all names.
+     * Dispatches a command that blocks its key but is on no lane. At revision 0 it does not run; the executor replies
+     * with its stamp.
+     *
+     * <p>Only its id, source and key are known. Copying the blocked row's name would redact the wrong secrets; with an
+     * empty name, the secrets of all names are redacted.
      */
     private Deed askForBlocker(Decoded behind) {
         RawRecord record = behind.record();
@@ -277,7 +283,7 @@ final class SubscriptionFlow extends LaneFlow {
                 && known.standing().turn() == dead.turn();
     }
 
-    /** From now on, delayed answers up to this revision are ignored. */
+    /** From now on, delayed replies up to this revision are ignored. */
     void finish(Decoded row, int turn) {
         task.finished.add(channel, row.source(), row.rowId(), turn);
     }
@@ -293,7 +299,7 @@ final class SubscriptionFlow extends LaneFlow {
         return parking.letter(record, dead.rowId(), new Verdict(reason, dead.attempts(), error, stage, dead.seq()));
     }
 
-    /** Gives up a record. It becomes the row's own dead letter only if it says that the row is dead. */
+    /** Plans the dead letter of a malformed reply. It is keyed by the row's id only if it reports the row as dead. */
     Deed park(Malformed malformed) {
         RawRecord record = malformed.record();
         boolean isDeath = record.is(Kind.DEAD)

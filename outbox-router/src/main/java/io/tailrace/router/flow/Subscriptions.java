@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The subscriptions that a task serves, and the state left by removed ones. For use by one stream thread. */
+/**
+ * Holds a task's flow for each subscription, and postpones or deletes the waiting rows of removed subscriptions. For
+ * use by one stream thread.
+ */
 final class Subscriptions {
 
     private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
@@ -64,7 +67,8 @@ final class Subscriptions {
         if (since == null) {
             notes.put(notes.key().text(name), notes.value().text(name).long8(now));
             LOG.warn(
-                    "Rows wait for a subscription that is not configured; they go on once it is again, or are deleted by 'tailrace subscriptions forget': subscription={}",
+                    "Rows wait for a subscription that is not configured; configure it again, or delete them with 'tailrace "
+                            + "subscriptions forget': subscription={}",
                     name);
         }
         long wait = Math.max(SHORTEST_WAIT_MILLIS, since == null ? 0 : now - since);
@@ -92,7 +96,7 @@ final class Subscriptions {
             removeAbsent(name);
             LOG.info("Subscription forgotten: subscription={} partition={}", name, request.partition());
         } else {
-            // The key leads to this partition.
+            // The same key routes the request back to this partition.
             task.output.accept(new Outgoing(request.topic(), request.key(), null, request.headers()));
         }
     }

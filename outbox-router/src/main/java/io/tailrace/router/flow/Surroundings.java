@@ -57,8 +57,8 @@ final class Surroundings {
     }
 
     /**
-     * Plans, and gives the row up if planning hits a bug: otherwise the row would kill every thread that reads it. Only for code that
-     * neither sends nor writes, or half of its work would be committed.
+     * Builds a plan, or rejects the row if planning hits a bug; otherwise the row would kill every thread that reads
+     * it. {@code plan} must not send or write, or its partial work would be committed.
      */
     <T> T planOr(Supplier<T> plan, Function<ErrorTrail, T> giveUp) {
         try {

@@ -1,11 +1,11 @@
 /**
- * The way of a record through one task.
+ * Processes the records of one stream task.
  *
  * <ol>
- *   <li>{@link io.tailrace.router.flow.Router} selects a flow by the record's topic.
- *   <li>The flow decodes the record and plans what to do: {@code EventFlow} for events, {@code CommandFlow} for commands until they are
- *       due, {@code SubscriptionFlow} for the answers of executors. Planning writes nothing.
- *   <li>The plan, a {@code Deed}, sends its records and writes the stores.
+ * <li>{@link io.tailrace.router.flow.Router} selects a flow by the record's topic.
+ * <li>The flow decodes the record and builds a plan: {@code EventFlow} for events, {@code CommandFlow} for commands
+ * until they are due, {@code SubscriptionFlow} for executors' replies. Planning writes nothing.
+ * <li>Executing the plan sends its records and writes the stores.
  * </ol>
  */
 @NullMarked

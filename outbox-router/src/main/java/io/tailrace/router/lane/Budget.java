@@ -2,10 +2,13 @@ package io.tailrace.router.lane;
 
 import java.util.function.LongSupplier;
 
-/** What one tick may do before it makes room for polls and commits: so many rows, and so long. Not for use by two threads. */
+/**
+ * Limits the rows and the time that the router spends on due work before it returns to polling and committing. Not
+ * thread-safe.
+ */
 public final class Budget {
 
-    /** Nothing is released, only written down: what may go goes with the next tick. Has nothing that changes, and so may be shared. */
+    /** Allows no rows, so due rows wait for the next tick. Never changes and can be shared. */
     public static final Budget NONE = new Budget(0, 0, () -> 0);
 
     private final LongSupplier clock;
@@ -13,11 +16,9 @@ public final class Budget {
     private int rows;
 
     /**
-     * Begins now.
+     * Starts the time limit immediately.
      *
-     * @param rows most rows
-     * @param millis longest time
-     * @param clock milliseconds
+     * @param clock the current time in milliseconds
      */
     public Budget(int rows, long millis, LongSupplier clock) {
         this.rows = rows;
@@ -25,13 +26,13 @@ public final class Budget {
         this.deadline = clock.getAsLong() + millis;
     }
 
-    /** Takes one row; false when there is none left, or no time. At least one row is always given. */
+    /** Consumes one row of the budget; returns false if the rows or the time are used up. */
     public boolean take() {
         if (rows <= 0) {
             return false;
         }
         rows--;
-        // Asked after the row is taken, so that a slow machine still goes on by a row a tick.
+        // Check the time afterwards, so that even a slow machine processes one row per tick.
         if (clock.getAsLong() > deadline) {
             rows = 0;
         }

@@ -32,7 +32,7 @@ public interface ByteStore {
 
     long estimatedSize();
 
-    /** The entries from a key on, at most {@code limit}. */
+    /** Returns at most {@code limit} entries, starting at {@code key} inclusive. */
     default List<Entry> from(Bytes key, int limit) {
         List<Entry> entries = new ArrayList<>();
         find(key, null, entry -> {

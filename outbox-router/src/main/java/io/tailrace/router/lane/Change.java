@@ -10,9 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes of one lane, collected in memory: reads see what was changed before them, the stores see nothing until {@link #write}
- * hands them all of it. Whatever is thrown before that, the lane is as it was. Lives for one event or one wake, and holds no more rows
- * than its budget lets go. For use by one stream thread.
+ * Buffers the updates to one lane (the queue of a blocked key) in memory until {@link #write} stores them together.
+ * Reads see the buffered updates. An exception before the write leaves the stored lane unchanged.
+ *
+ * <p>An instance covers one event or timer, so the work budget bounds its size. For use by one stream thread.
  */
 public final class Change {
 
@@ -21,16 +22,16 @@ public final class Change {
     private final long now;
     private final @Nullable Lane before;
 
-    /** The one of this lane that is among the {@link Wakes}; {@link Lane#NEVER} if none is. */
+    /** The time of the lane's entry in {@link Wakes}; {@link Lane#NEVER} if it has none. */
     private final long wake;
 
-    /** Rows that come, move or go. */
+    /** Buffered row writes. An empty value is a deletion. */
     private final NavigableMap<Place, Optional<LaneRow>> rows = new TreeMap<>();
 
     private Heard heard = Heard.NOTHING_TO_DO;
     private @Nullable Lane lane;
 
-    /** The row that was read last: mostly the next to be asked for. */
+    /** Cached, because the next read usually asks for the same row. */
     private @Nullable LaneRow read;
 
     private Change(LaneStore store, LaneKey key, long now, @Nullable Lane before, long wake) {
@@ -42,24 +43,23 @@ public final class Change {
         this.lane = before;
     }
 
-    /** Of a lane that is there or not, and whose wake has not come. */
+    /** Starts a change of a lane whose timer has not fired. The lane need not exist. */
     static Change of(LaneStore store, LaneKey key, long now) {
         Lane before = store.lane(key);
         return new Change(store, key, now, before, before == null ? Lane.NEVER : before.wakeAt());
     }
 
-    /** Of a lane whose wake has just been taken from the {@link Wakes}; null when it was the wake of another day. */
+    /** Starts a change of a lane whose timer was just removed from {@link Wakes}. Returns null if the timer is outdated. */
     static @Nullable Change woken(LaneStore store, LaneKey key, long at, long now) {
         Lane before = store.lane(key);
         return before == null || before.wakeAt() != at ? null : new Change(store, key, now, before, Lane.NEVER);
     }
 
-    /** What the event was to the lane; what is {@link Heard#STALE} must have no effect anywhere else either. */
+    /** The event's effect on the lane. The caller must ignore a {@link Heard#STALE} event entirely. */
     public Heard heard() {
         return heard;
     }
 
-    /** Whose lane it is. */
     LaneKey key() {
         return key;
     }
@@ -72,7 +72,7 @@ public final class Change {
         return now;
     }
 
-    /** As it is by now, null when the key flows. */
+    /** The lane with the buffered updates; null if the key is not blocked. */
     @Nullable
     Lane lane() {
         return lane;
@@ -84,10 +84,10 @@ public final class Change {
         return before;
     }
 
-    /** The same for rules that only a lane with rows can come to. */
+    /** Like {@link #lane()}, but throws if the lane does not exist. */
     Lane existing() {
         if (lane == null) {
-            throw broken("is gone, but one of its rows is not");
+            throw broken("does not exist, but still has a row");
         }
         return lane;
     }
@@ -96,7 +96,7 @@ public final class Change {
         lane = next;
     }
 
-    /** The row at a place, null when there is none. Where there is no lane nothing is read. */
+    /** Returns the row at a place, or null. Does not read the store if the lane is not stored. */
     @Nullable
     LaneRow row(Place place) {
         Optional<LaneRow> changed = rows.get(place);
@@ -118,7 +118,7 @@ public final class Change {
         return head;
     }
 
-    /** The first row from a place on that is wanted, null when there is none. */
+    /** Returns the first matching row at or after {@code from}, or null. */
     @Nullable
     LaneRow first(Place from, Predicate<LaneRow> wanted) {
         LaneRow changed = null;
@@ -146,17 +146,17 @@ public final class Change {
         rows.put(place, Optional.empty());
     }
 
-    /** All of it, in one go; what is thrown from here on is no row's fault and takes back the transaction. */
+    /** Stores all updates. An exception here aborts the transaction and is not attributed to a row. */
     void write() {
         rows.forEach((place, row) -> row.ifPresentOrElse(each -> store.put(key, each), () -> store.delete(key, place)));
         store.moveWake(key, wake, lane == null ? Lane.NEVER : lane.wakeAt());
         store.replace(key, before, lane, now);
     }
 
-    /** A change is written whole, in a transaction that is committed whole: only a store that is torn from outside can look so. */
+    /** Changes are committed atomically, so an inconsistency means that the stores were damaged externally. */
     UnusableState broken(String how) {
         return new UnusableState(
-                "lane %s %s: the stores do not belong together; delete this instance's state directory, it is rebuilt from Kafka"
+                "lane %s %s: the state stores are inconsistent; delete this instance's state directory to rebuild it from Kafka"
                         .formatted(key, how));
     }
 }

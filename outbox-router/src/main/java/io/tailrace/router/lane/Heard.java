@@ -1,16 +1,13 @@
 package io.tailrace.router.lane;
 
-/** What an event was to a lane. */
+/** The result of applying a {@link LaneEvent} to a lane: whether the event was stale, had no effect or changed a row. */
 public enum Heard {
-    /** It speaks of a turn that is over. */
+    /** The event's revision is outdated. */
     STALE,
-    /** News, but not for this lane: the row is not on it, or stands as the event says. */
+    /** The event is current, but the row is not on the lane or already has the reported state. */
     NOTHING_TO_DO,
-    /** News, and the row changed: it came, moved or left. */
+    /** The row was added, updated or removed. */
     CHANGED,
-    /**
-     * News: the row heads its lane and met somebody before it, again. Whoever that is stands on no lane, and nobody will wake him
-     * unasked.
-     */
+    /** The head was again blocked by an earlier row. That row is on no lane, so no timer will dispatch it. */
     MET_A_STRANGER
 }

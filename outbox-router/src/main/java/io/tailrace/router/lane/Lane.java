@@ -3,14 +3,15 @@ package io.tailrace.router.lane;
 import io.tailrace.contract.record.Place;
 
 /**
- * A blocked key. Only blocked keys have one, and no lane is empty.
+ * The stored summary of one blocked key's queue of waiting rows: its head, size and timer. Only blocked keys have a
+ * lane, and a lane is never empty.
  *
- * @param head smallest place on the lane
- * @param window what may be released
- * @param rows on the lane, released ones included
- * @param bytes of these rows
- * @param wakeAt when the lane is to be looked at again, {@link #NEVER} when only a word about one of its rows will wake it
- * @param since when the key was blocked; both in milliseconds since the epoch
+ * @param head the smallest place on the lane
+ * @param rows the number of rows, including dispatched ones
+ * @param bytes the total size of their records
+ * @param wakeAt when to check the lane next, in epoch milliseconds; {@link #NEVER} if it waits only for a {@link
+ *     LaneEvent}
+ * @param since when the key became blocked, in epoch milliseconds
  */
 public record Lane(Place head, Window window, int rows, long bytes, long wakeAt, long since) {
 
@@ -18,11 +19,11 @@ public record Lane(Place head, Window window, int rows, long bytes, long wakeAt,
     public static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * What may be released.
+     * Tracks which rows of a lane may be dispatched while earlier ones are still in flight.
      *
-     * @param open whether the head has just succeeded: then rows are released ahead of their answers; else only the head is
-     * @param frontier no row before it waits to be released, unless it is the head
-     * @param inFlight released rows that have not been answered
+     * @param open true after the head has succeeded; while false, only the head is dispatched
+     * @param frontier no row before this place awaits dispatch, except possibly the head
+     * @param inFlight the number of dispatched rows without a reply
      */
     public record Window(boolean open, Place frontier, int inFlight) {
 
@@ -34,7 +35,7 @@ public record Lane(Place head, Window window, int rows, long bytes, long wakeAt,
             return new Window(false, frontier, inFlight);
         }
 
-        /** A row came back, or came in, at this place. */
+        /** Returns the window after a row was added or put back at {@code place}. */
         Window returned(Place place, boolean stillOpen, boolean wasInFlight) {
             Place first = place.compareTo(frontier) < 0 ? place : frontier;
             return new Window(open && stillOpen, first, inFlight - (wasInFlight ? 1 : 0));
@@ -70,7 +71,7 @@ public record Lane(Place head, Window window, int rows, long bytes, long wakeAt,
         return new Lane(head, window, rows + moreRows, bytes + moreBytes, wakeAt, since);
     }
 
-    /** The next place that could be; the last one of all has none but itself. */
+    /** Returns the next possible place, saturating at the maximum. */
     static Place successor(Place place) {
         return place.packed() == Long.MAX_VALUE ? place : Place.unpacked(place.packed() + 1);
     }

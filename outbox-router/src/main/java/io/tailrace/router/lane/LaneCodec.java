@@ -10,7 +10,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.router.decode.RawRecord;
 import org.jspecify.annotations.Nullable;
 
-/** The stored values of lanes, waiting rows and records. */
+/** Serializes lanes, waiting rows and their records for the router's state stores. */
 public final class LaneCodec {
 
     private static final int LANE_LAYOUT = 1;
@@ -19,7 +19,6 @@ public final class LaneCodec {
 
     private LaneCodec() {}
 
-    /** A lane. */
     public static Bytes lane(Lane lane) {
         return new ByteWriter(48)
                 .byte1(LANE_LAYOUT)
@@ -34,7 +33,6 @@ public final class LaneCodec {
                 .done();
     }
 
-    /** Reads {@link #lane(Lane)}. */
     public static Lane lane(Bytes bytes) {
         ByteReader in = new ByteReader(bytes).version(LANE_LAYOUT, "a lane");
         Place head = Place.unpacked(in.varint());
@@ -43,7 +41,6 @@ public final class LaneCodec {
         return new Lane(head, window, in.int4(), in.varint(), in.varint(), in.varint());
     }
 
-    /** A row on a lane. */
     public static Bytes row(LaneRow row) {
         Standing standing = row.standing();
         ByteWriter out = new ByteWriter(64 + row.record().sizeInBytes());
@@ -56,13 +53,12 @@ public final class LaneCodec {
         writeReason(out, standing.burial());
         writeRecord(out, row.record());
         if (standing.since() != 0 || standing.failed()) {
-            // Behind all that a release before reads: it passes over this, and goes on with what it knows.
+            // Appended after the original fields, so that an older release ignores them.
             out.varint(standing.since()).byte1(standing.failed() ? 1 : 0);
         }
         return out.done();
     }
 
-    /** Reads {@link #row(LaneRow)}. */
     public static LaneRow row(Bytes bytes) {
         ByteReader in = new ByteReader(bytes);
         RowPrefix prefix = RowPrefix.read(in);
@@ -78,7 +74,7 @@ public final class LaneCodec {
         return new LaneRow(prefix.place(), standing, record);
     }
 
-    /** As its word, which is part of the contract, not as its position among the others. */
+    /** Stores the reason's text, which is stable across releases, and not its ordinal. */
     private static void writeReason(ByteWriter out, @Nullable Reason reason) {
         if (reason == null) {
             out.byte1(NO_REASON);
@@ -104,7 +100,6 @@ public final class LaneCodec {
         }
     }
 
-    /** Reads {@link #writeRecord}. */
     public static RawRecord readRecord(ByteReader in) {
         String topic = in.text();
         int partition = in.int4();

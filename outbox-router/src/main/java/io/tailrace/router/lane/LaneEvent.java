@@ -4,60 +4,68 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
 /**
- * Something happened to a row.
+ * An input to the lane state machine, such as the arrival, failure or completion of one row.
  *
- * @param kind what
- * @param place of the row
- * @param turn the event speaks of
- * @param notBefore milliseconds since the epoch; when the row may be tried again
- * @param attempts used so far
- * @param waits in a row that used no attempt
- * @param record that carries the row from now on
+ * @param turn the row's revision that the event refers to
+ * @param notBefore the earliest time of the next attempt, in epoch milliseconds
+ * @param attempts the attempts used so far
+ * @param waits the number of consecutive waits that used no attempt
+ * @param record the record to store for the row
  */
 public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int attempts, int waits, RawRecord record) {
 
-    /** What happened. */
+    /** The event types, each with its revision check. */
     public enum Kind {
-        /** Its record was read while the lane was there. */
+        /** The row was read while its key was blocked. */
         ARRIVED(Fence.NONE),
         /** An attempt failed. Only a head that waits for this reason is given up when its lane is too long. */
         FAILED(Fence.NEWER),
-        /** An executor put it off without using an attempt: it snoozes, a dependency is down, or it is to be forwarded. */
+        /**
+         * An executor deferred the row without using an attempt: it was snoozed, a dependency is down, or it must be
+         * forwarded.
+         */
         POSTPONED(Fence.NEWER),
-        /** Its name is paused or has no handler; it does not become due by itself. */
+        /** The row's name is paused or has no handler, so it has no due time. */
         HELD(Fence.NEWER),
-        /** Its destination topic is down, or was not checked yet. */
+        /** The destination topic is unavailable or not checked yet. */
         UNDELIVERABLE(Fence.NEWER),
-        /** It met a row before it that waits. */
+        /** An executor found an earlier waiting row of the same key. */
         BEHIND(Fence.NEWER),
-        /** It was released before its time; nothing was stamped. */
+        /** The row was dispatched before it was due, and was not stamped. */
         EARLY(Fence.SAME),
-        /** It is done, or was found done or cancelled. */
+        /** The row completed, or was found completed or cancelled. */
         DONE(Fence.NOT_OLDER),
-        /** It is done by an executor that it was forwarded to. The partition's owner forwards one row of a key at a time. */
+        /**
+         * The row was forwarded to another executor and completed there. The partition owner forwards one row of a key
+         * at a time.
+         */
         DONE_BY_PEER(Fence.NOT_OLDER),
-        /** It is dead; its dead letter is being written. */
+        /** The row becomes a dead letter, and its key continues. */
         DEAD(Fence.NOT_OLDER),
-        /** It is dead, its dead letter is written, and its key is to stop here. */
+        /** The row becomes a dead letter and stops its key. */
         HALTED(Fence.NOT_OLDER),
-        /** It was dead and is tried anew, at its own place. */
+        /** A dead letter is replayed at its original place. */
         REPLAYED(Fence.NEWER),
         /**
-         * The same of a row of the router, which has no turn outside its lane, or of an event at which its key stops, which has the turn of
-         * its death still: the dead letter it came from is there once.
+         * A replay without a new revision. Events that the router delivers have no revision outside their lane, and an
+         * event that stops its key keeps the revision at which it died. No fence is needed, because the dead letter
+         * exists only once.
          */
         REVIVED(Fence.NONE),
-        /** An operator lets the key go on without it. */
+        /** An operator lets the stopped key continue without the row. */
         SKIPPED(Fence.NONE),
-        /** Its time was changed in its table. */
+        /** The row's due time was changed in its table. */
         RETIMED(Fence.NEWER),
-        /** Its table says that it is overdue: asked for, if nobody has it. */
+        /** The row is overdue in its table. It is dispatched unless it is already waiting or in flight. */
         WOKEN(Fence.NEWER),
-        /** It is due now, whatever was said before: it was cancelled, and the sooner it is answered the better. */
+        /**
+         * The row becomes due immediately, for example after a cancellation, so that it blocks its key no longer than
+         * necessary.
+         */
         HURRIED(Fence.NONE),
-        /** The lane is too long and this is its head. */
+        /** The row is the head of a lane that exceeds its limits. */
         OVERFLOWED(Fence.NONE),
-        /** Its hour has come: to be released, or, if it is, to have been answered. */
+        /** A waiting row is due, or the reply to a dispatched row is overdue. */
         DUE(Fence.NONE);
 
         private final Fence fence;
@@ -76,7 +84,7 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
         }
     }
 
-    /** Which turns are news, given the one that is known. */
+    /** How an event's revision must compare to the stored revision for the event to be accepted. */
     private enum Fence {
         NONE,
         NEWER,
@@ -84,7 +92,7 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
         NOT_OLDER
     }
 
-    /** One that needs no more than the row. */
+    /** Creates an event with no due time, attempts or waits. */
     public static LaneEvent of(Kind kind, Place place, int turn, RawRecord record) {
         return new LaneEvent(kind, place, turn, 0, 0, 0, record);
     }

@@ -1,20 +1,21 @@
 package io.tailrace.router.lane;
 
 /**
- * How long a lane may get. Over either limit one row is given up as {@code lane-overflow}: the head of a lane that goes on after its
- * dead letters, the row that comes in where the key stops at them. There is no limit while the head waits without having
- * failed, for a destination that is down or a name that is paused: such a lane is as long as the outage.
+ * Size limits for the queue of waiting rows of one key. Exceeding one makes a row a {@code lane-overflow} dead letter:
+ * the head if the key continues after dead letters, the incoming row if it stops.
  *
- * @param rows on one lane
- * @param bytes of their records
- * @param window rows of a lane released ahead of their answers, once the head has succeeded
+ * <p>The limits do not apply while the head waits without having failed, for example for an unavailable destination or
+ * a paused name.
+ *
+ * @param rows the maximum number of rows on a lane
+ * @param bytes the maximum total size of their records
+ * @param window the maximum number of rows in flight after the head has succeeded
  */
 public record LaneLimits(int rows, long bytes, int window) {
 
-    /** On disk, not on the heap: a limit against a key that never recovers. */
+    /** Lanes are stored on disk, so these limits only guard against a key that never recovers. */
     public static final LaneLimits DEFAULT = new LaneLimits(100_000, 256L << 20, 1_000);
 
-    /** Whether so much is too much. */
     boolean areExceededBy(int rowsOnLane, long bytesOnLane) {
         return rowsOnLane > rows || bytesOnLane > bytes;
     }

@@ -4,16 +4,10 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
-/**
- * A row on a lane.
- *
- * @param place which orders it among the rows of the lane
- * @param standing what the lane knows of it
- * @param record that carries it
- */
+/** A row queued for a blocked key, with its position in the queue, its retry status and its Kafka record. */
 public record LaneRow(Place place, Standing standing, RawRecord record) {
 
-    /** A row that comes in and was never tried. */
+    /** Creates a waiting row that has never been attempted. */
     public static LaneRow fresh(Place place, RawRecord record) {
         return new LaneRow(place, Standing.FRESH, record);
     }
@@ -22,12 +16,10 @@ public record LaneRow(Place place, Standing standing, RawRecord record) {
         return new LaneRow(place, changed, record);
     }
 
-    /** The same row, carried by another record. */
     public LaneRow with(RawRecord other) {
         return new LaneRow(place, standing, other);
     }
 
-    /** Where it stands. */
     public RowState state() {
         return standing.state();
     }

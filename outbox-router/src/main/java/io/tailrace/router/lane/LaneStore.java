@@ -32,7 +32,10 @@ public final class LaneStore {
     private final boolean isCountExact;
     private long count;
 
-    /** @param door cuts rows that were stored under a higher size limit, since they are written again */
+    /**
+     * @param door drops the payload of rows that were stored under a higher size limit, since they will be written
+     *     again
+     */
     public LaneStore(ByteStore lanes, ByteStore rows, Wakes wakes, Door door, TaskLanes metrics) {
         this.lanes = lanes;
         this.rows = rows;
@@ -104,7 +107,7 @@ public final class LaneStore {
         rows.delete(key.rowKey(place));
     }
 
-    /** Replaces the timer of a lane. {@link Lane#NEVER} stands for no timer. */
+    /** Replaces the timer of a lane. {@link Lane#NEVER} means no timer. */
     void moveWake(LaneKey key, long from, long to) {
         if (from != to && from != Lane.NEVER) {
             wakes.remove(key, from);
@@ -114,7 +117,7 @@ public final class LaneStore {
         }
     }
 
-    /** Replaces a lane. Null stands for no lane. */
+    /** Replaces a lane. Null means that the lane does not exist. */
     void replace(LaneKey key, @Nullable Lane before, @Nullable Lane after, long now) {
         if (after == null) {
             if (before != null) {

@@ -4,70 +4,69 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 
 /**
- * The state machine of a row on a lane: what an event makes of a row, by the row's state. An event that does not pass its fence (its
- * turn against the known one) is dropped before it comes here.
+ * The transition table for a row on a lane: maps the row's state and an event type to the update to apply. Events with
+ * a stale revision are dropped before the lookup.
+ *
+ * <p>Stopped is a state of the row and not of the lane, because an older replayed row can become the head.
  */
 final class LaneTable {
 
-    /** What is done with the row. */
+    /** The update to apply to the row. */
     enum Move {
-        /** Nothing: known already, or nobody's. */
+        /** Do nothing: the event is a duplicate or does not apply. */
         DROP,
-        /** Put it on the lane, waiting, as the event tells. */
+        /** Store the row as waiting, with the event's values. */
         ENTER,
-        /** Put it back, waiting; longer each time if it is the head. */
+        /** Return the row to waiting. The head backs off exponentially. */
         YIELD,
-        /** Put it back, waiting as the event tells, with the turn and record it had. */
+        /** Return the row to waiting until the event's time, keeping its revision and record. */
         REST,
-        /** Change when it is due, and its turn. */
+        /** Update the due time and the revision. */
         RETIME,
-        /** Make it due. */
+        /** Make the row due now. */
         HURRY,
-        /** Take it off. */
+        /** Remove the row from the lane. */
         LEAVE,
-        /** Keep it, or put it there, as the row at which the key stops. */
+        /** Store the row as one that stops its key. */
         HALT,
-        /** Make it due to be given up. */
+        /** Make the row due now, marked to become a dead letter. */
         BURY,
-        /** Hand it out. */
+        /** Dispatch the row. */
         RELEASE,
-        /** Hand it out once more, at the turn that it was handed out with: its table knows whether that is over. */
+        /** Dispatch the row again at the same revision. Its table fences duplicates. */
         REPEAT
     }
 
     private LaneTable() {}
 
-    /** The columns are the states ABSENT, WAITING, RELEASED and HALTED. */
+    /** The columns are the states absent, waiting, dispatched and stopped. */
     static Move move(RowState state, Kind kind) {
         return switch (kind) {
-            // Read twice: it keeps what it has.
+            // A row that is read twice keeps its state.
             case ARRIVED -> pick(state, Move.ENTER, Move.DROP, Move.DROP, Move.DROP);
-            // Waits as told.
             case FAILED, POSTPONED, HELD, UNDELIVERABLE -> pick(state, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER);
-            // Back in line; a head that met somebody backs off.
             case BEHIND -> pick(state, Move.ENTER, Move.ENTER, Move.YIELD, Move.ENTER);
-            // Same turn again, later.
+            // Retry later at the same revision.
             case EARLY -> pick(state, Move.ENTER, Move.DROP, Move.REST, Move.DROP);
-            // A head that leaves so opens the window.
+            // A head that completes opens the dispatch window.
             case DONE -> pick(state, Move.DROP, Move.LEAVE, Move.LEAVE, Move.LEAVE);
-            // A head that leaves so does not.
+            // These do not open the window.
             case DEAD, DONE_BY_PEER -> pick(state, Move.DROP, Move.LEAVE, Move.LEAVE, Move.LEAVE);
-            // Dead as well, but it stays and nobody passes it.
+            // The dead row stays on the lane and blocks later rows.
             case HALTED -> pick(state, Move.HALT, Move.HALT, Move.HALT, Move.HALT);
-            // At its own place, before newer rows.
+            // The row returns to its original place, ahead of newer rows.
             case REPLAYED -> pick(state, Move.ENTER, Move.ENTER, Move.ENTER, Move.ENTER);
-            // The same; one that waits is on its way.
+            // Likewise, but a waiting or dispatched row has already been replayed.
             case REVIVED -> pick(state, Move.ENTER, Move.DROP, Move.DROP, Move.ENTER);
-            // Only a halted row is passed over.
+            // Only a stopped row can be skipped.
             case SKIPPED -> pick(state, Move.DROP, Move.DROP, Move.DROP, Move.LEAVE);
-            // Keeps the record that carries its payload.
+            // Keeps the stored record, which has the payload.
             case RETIMED -> pick(state, Move.ENTER, Move.RETIME, Move.RETIME, Move.DROP);
-            // Somebody has it already, unless it is dead here and pending there.
+            // A row on the lane is already scheduled, unless it is stopped here but pending in its table.
             case WOKEN -> pick(state, Move.ENTER, Move.DROP, Move.DROP, Move.ENTER);
             case HURRIED -> pick(state, Move.DROP, Move.HURRY, Move.DROP, Move.DROP);
-            // What an executor holds is not taken from it.
+            // A row in flight cannot be taken back from its executor.
             case OVERFLOWED -> pick(state, Move.DROP, Move.BURY, Move.DROP, Move.DROP);
-            // Its hour has come; of a released row: its answer is overdue.
             case DUE -> pick(state, Move.DROP, Move.RELEASE, Move.REPEAT, Move.DROP);
         };
     }

@@ -12,29 +12,29 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of the lanes. A row's way on its lane is the table of {@link LaneTable}; around it:
+ * Queues the rows of each blocked key on a lane and dispatches them in order. {@link LaneTable} defines the transitions
+ * of a single row; this class adds the rules for a whole lane:
  *
  * <ul>
- *   <li>The head is the row with the smallest place. Before it has succeeded nothing else is released.
- *   <li>When the head is done the window opens: rows are released in place order ahead of their answers, up to
- *       {@link LaneLimits#window()}. A released row that comes back, one that is tried anew, or one that waits until later closes it.
- *   <li>A row at which its key stops lets nobody pass, until it is replayed or skipped.
- *   <li>A head that was released and is not answered is released again, at the same turn, ever more rarely.
- *   <li>A lane that is over its limits gives up its head, as often as it takes, if the head failed and waits to be tried again. One that
- *       waits without having failed (for a destination, a dependency, a paused name, its time) is no reason, however long that takes.
- *   <li>A lane that has lost its last row is gone, and the key flows.
+ * <li>The head is the row with the smallest place. No other row is dispatched until it succeeds.
+ * <li>The dispatch window then opens, and up to {@link LaneLimits#window()} rows may be in flight. It closes when a
+ * dispatched row returns, a row is replayed, or the next row is not yet due.
+ * <li>A stopped row blocks all later rows until it is replayed or skipped.
+ * <li>A head that gets no reply is dispatched again at the same revision, with exponential backoff.
+ * <li>A lane over its limits rejects its head, repeatedly if needed, but only a head that failed and awaits a retry.
+ * Waiting for a destination, a dependency, a paused name or a due time never causes an overflow.
+ * <li>A lane is deleted with its last row, which unblocks the key.
  * </ul>
  *
- * <p>A {@link Change} has two halves. {@link #hear} takes the event in, in memory, and may be thrown away: until then nothing has
- * happened. {@link #settle} releases what may go now and writes all of it, in the transaction of the record or timer that caused it: a
- * crash takes back cause and change together. For use by one stream thread.
+ * <p>Updates take two steps. {@link #hear} applies an event in memory, and its {@link Change} may be discarded. {@link
+ * #settle} dispatches due rows and writes the stores in the transaction of the triggering record or timer, so a crash
+ * rolls back both. Draining a lane costs two reads per row. For use by one stream thread.
  */
 public final class Lanes {
 
-    /** First wait of a head that comes back {@code behind}; doubles each time. */
+    /** Backoff of a head that an executor reports as blocked. Doubles each time. */
     static final long YIELD_MILLIS = 100;
 
-    /** Longest wait of a head that comes back {@code behind}. */
     static final long MAX_YIELD_MILLIS = 30_000;
 
     private final LaneStore store;
@@ -45,27 +45,26 @@ public final class Lanes {
         this.limits = limits;
     }
 
-    /** Whether rows of this lane wait. */
     public boolean isBlocked(LaneKey key) {
         return store.contains(key);
     }
 
-    /** The row with the smallest place on a lane, null when the key flows. */
+    /** Returns the row with the smallest place, or null if the key is not blocked. */
     public @Nullable LaneRow head(LaneKey key) {
         Change look = Change.of(store, key, 0);
         return look.lane() == null ? null : look.head();
     }
 
-    /** The row at a place of a lane, null when there is none. */
+    /** Returns the row at a place, or null if there is none. */
     public @Nullable LaneRow row(LaneKey key, Place place) {
         return Change.of(store, key, 0).row(place);
     }
 
     /**
-     * Whether a row that comes in is one too many for a lane that keeps its head.
+     * Whether an incoming row must be rejected because the lane is full and its head cannot be evicted.
      *
-     * @param halts whether the key is to stop at this row's dead letter
-     * @param now milliseconds since the epoch
+     * @param halts whether this row's dead letter would stop its key
+     * @param now epoch milliseconds
      */
     public boolean refuses(LaneKey key, LaneRow row, boolean halts, long now) {
         Change look = Change.of(store, key, now);
@@ -79,9 +78,8 @@ public final class Lanes {
     }
 
     /**
-     * Whether a lane is long because of its head, which failed and waits. Else it is as long as an outage lasts: its head waits for a
-     * destination, a dependency, an operator or a row before it, and no row is given up for that; or that is over, and its head is about
-     * to go.
+     * Whether the head failed and its retry is not yet due. Any other head is about to run, or waits for an outage, an
+     * operator or an earlier row. No row is rejected for those reasons.
      */
     private static boolean isAtFault(LaneRow head, long now) {
         Standing standing = head.standing();
@@ -92,9 +90,9 @@ public final class Lanes {
     }
 
     /**
-     * Takes in what happened to a row. Nothing is written: to be settled, or thrown away.
+     * Applies an event in memory. Pass the result to {@link #settle}, or discard it.
      *
-     * @param now milliseconds since the epoch
+     * @param now epoch milliseconds
      */
     public Change hear(LaneKey key, LaneEvent event, long now) {
         Change change = Change.of(store, key, now);
@@ -110,7 +108,8 @@ public final class Lanes {
     }
 
     /**
-     * Releases what may go now, and writes. A releaser may settle another lane meanwhile, never this one: it would be overwritten.
+     * Dispatches the due rows and stores the change. The dispatcher may update other lanes, but an update to this lane
+     * would be overwritten.
      */
     public void settle(Change change, Releaser releaser, Budget budget) {
         if (change.heard() != Heard.STALE) {
@@ -119,7 +118,7 @@ public final class Lanes {
         }
     }
 
-    /** A wake of the lane has come; it is no longer among the {@link Wakes}. */
+    /** Handles a fired timer, which the caller has already removed from {@link Wakes}. */
     public void wake(LaneKey key, long at, long now, Releaser releaser, Budget budget) {
         Change change = Change.woken(store, key, at, now);
         if (change != null) {
@@ -127,11 +126,7 @@ public final class Lanes {
         }
     }
 
-    /**
-     * Looks at these lanes again, each with the next ticks: the instants at which they want to be looked at do not hold any more.
-     *
-     * @param wanted which of them
-     */
+    /** Moves the future timers of all matching lanes to {@code now}, so that the next ticks check them. */
     public void wakeAll(Predicate<LaneKey> wanted, long now) {
         store.visit((key, lane) -> {
             if (wanted.test(key) && lane.wakeAt() > now && lane.wakeAt() != Lane.NEVER) {
@@ -142,7 +137,7 @@ public final class Lanes {
         });
     }
 
-    /** Deletes the lanes of a subscription with their rows, as far as the budget goes. Returns whether all are gone. */
+    /** Deletes the lanes of a subscription with their rows, within the budget. Returns whether all are deleted. */
     public boolean forget(String subscription, long now, Budget budget) {
         return store.visit((key, lane) -> !key.x().equals(subscription) || drop(Change.of(store, key, now), budget));
     }
@@ -155,12 +150,12 @@ public final class Lanes {
         return change.lane() == null;
     }
 
-    /** Makes lanes whole after a crash, if their stores are not written in transactions; returns how many were torn. */
+    /** Repairs the lanes after a crash without transactions. Returns the number of inconsistent lanes. */
     public int mend(long now) {
         return store.rebuild(now);
     }
 
-    /** A wake of the lane has come, but there is nobody to release its rows to: looks again later. */
+    /** Reschedules a fired timer whose rows currently have no dispatcher. */
     public void postpone(LaneKey key, long at, long until) {
         Change change = Change.woken(store, key, at, at);
         if (change != null) {
@@ -174,7 +169,7 @@ public final class Lanes {
         if (move == Move.DROP) {
             return Heard.NOTHING_TO_DO;
         }
-        // Once may be a row that is on its way here; twice, after a wait, is one that is not.
+        // The first time, the blocking row's reply may still be in transit. After a backoff it is presumed lost.
         boolean isHeadAgain = move == Move.YIELD
                 && known != null
                 && before != null
@@ -183,7 +178,7 @@ public final class Lanes {
         return isHeadAgain ? Heard.MET_A_STRANGER : Heard.CHANGED;
     }
 
-    /** Releases rows from the front as far as the window, their times and the budget go. */
+    /** Dispatches rows in order, as far as the window, their due times and the budget allow. */
     private void release(Change change, Releaser releaser, Budget budget) {
         while (change.lane() != null) {
             shorten(change);
@@ -200,7 +195,7 @@ public final class Lanes {
         }
     }
 
-    /** Who is the next to go, at his hour; one whom nobody passes; or null, when all wait for an answer. */
+    /** Returns the next row to dispatch (even if not yet due) or a stopped row; null if the lane only awaits replies. */
     private @Nullable LaneRow next(Change change) {
         Lane.Window window = change.existing().window();
         LaneRow head = change.head();
@@ -213,12 +208,14 @@ public final class Lanes {
                 : null;
     }
 
-    /** One to be released, or one that nobody passes. */
     private static boolean isWanted(LaneRow row) {
         return row.state() == RowState.HALTED || move(row, Kind.DUE) == Move.RELEASE;
     }
 
-    /** Nobody goes now. Behind a row that waits nothing is released before it has succeeded, even if it heads the lane only then. */
+    /**
+     * Sets the timer when no row can be dispatched now. Closes the window at a waiting row, so that later rows wait for
+     * its success even if it is not yet the head.
+     */
     private static void rest(Change change, @Nullable LaneRow next) {
         Lane lane = change.existing();
         LaneRow head = change.head();
@@ -239,7 +236,7 @@ public final class Lanes {
         }
         Optional<LaneEvent> answer = releaser.release(change.key(), row);
         if (answer.isPresent()) {
-            // Attempted in place: the released state lasted for one call and is never seen in the store.
+            // The attempt was synchronous, so the dispatched state is never stored.
             apply(change, out, answer.get());
         } else {
             change.put(out);
@@ -261,9 +258,11 @@ public final class Lanes {
     }
 
     /**
-     * A row met another one than the head. The table names the first that waits, so to the table the head does not wait: it stands
-     * here by an answer that came after it was done, and would hold the key for its whole wait. Asked now, the table tells; a head
-     * that waits rightly is answered {@code early} and goes on waiting. One that backs off keeps its own pace.
+     * Makes the head due if an executor reports that a different row blocks the key.
+     *
+     * <p>The table reports the first waiting row, so the head is not waiting there. A late reply may have queued it
+     * after it completed, and it would block the key for its whole delay. A head that really must wait gets an {@code
+     * early} reply and waits again. A head that is backing off keeps its schedule.
      */
     private static void doubt(Change change, LaneEvent event) {
         Optional<String> met = event.record().headers().text(HeaderName.BEHIND);
@@ -283,8 +282,8 @@ public final class Lanes {
     }
 
     /**
-     * A lane over its limits gives up the head that is to blame for it. One that an executor holds is not taken from him: the next row
-     * that comes in asks again.
+     * Marks the failed head of an oversized lane for rejection. A head in flight is left alone; the next incoming row
+     * repeats the check.
      */
     private void shorten(Change change) {
         Lane lane = change.existing();
@@ -311,7 +310,10 @@ public final class Lanes {
         return new LaneRow(event.place(), standing, event.record());
     }
 
-    /** A head has nobody before it on this lane, yet it met somebody: he is on his way here, so it asks again, ever more slowly. */
+    /**
+     * Returns a blocked row to waiting. A head backs off exponentially, because its blocker has not reached the lane
+     * yet.
+     */
     private static LaneRow yielding(Change change, LaneRow row, LaneEvent event) {
         boolean isHead = row.place().equals(change.existing().head());
         int waits = isHead ? row.standing().waits() + 1 : 0;
@@ -322,7 +324,7 @@ public final class Lanes {
         return new LaneRow(row.place(), standing, event.record());
     }
 
-    /** A row that keeps its record, waiting anew. */
+    /** Returns the row to waiting, keeping its record. */
     private static LaneRow again(Move move, LaneRow row, LaneEvent event, long now) {
         Standing before = row.standing();
         return row.with(
@@ -332,11 +334,11 @@ public final class Lanes {
                     case HURRY -> before.waitingUntil(0, now);
                     case BURY -> before.toBeBuried(Reason.LANE_OVERFLOW);
                     default ->
-                        throw new IllegalStateException(move + " does not put a row back; the lane table says so");
+                        throw new IllegalStateException(move + " is not a transition that returns a row to waiting");
                 });
     }
 
-    /** What comes in behind the others says nothing of those that are out; what comes back, or is tried anew, does. */
+    /** Only a row that joins the queue leaves the window open. A row that returns or is replayed closes it. */
     private static boolean isStillOpen(Kind kind, @Nullable LaneRow known) {
         return known == null && (kind == Kind.ARRIVED || kind == Kind.BEHIND);
     }
@@ -363,12 +365,12 @@ public final class Lanes {
             return;
         }
         Lane.Window window = lane.window().settled(row.state() == RowState.RELEASED);
-        Lane rest = lane.plus(-1, -row.bytes());
+        Lane remaining = lane.plus(-1, -row.bytes());
         if (row.place().equals(lane.head())) {
-            rest = rest.headedBy(follower(change, row.place(), rest.rows()));
+            remaining = remaining.headedBy(follower(change, row.place(), remaining.rows()));
             window = opensWindow ? window.opened() : window;
         }
-        change.become(rest.with(window));
+        change.become(remaining.with(window));
     }
 
     private static Place follower(Change change, Place place, int rows) {
@@ -385,7 +387,7 @@ public final class Lanes {
 
     private static LaneRow present(Change change, @Nullable LaneRow row) {
         if (row == null) {
-            throw change.broken("moves a row that it does not have");
+            throw change.broken("does not contain the row to update");
         }
         return row;
     }

@@ -3,14 +3,16 @@ package io.tailrace.router.lane;
 import io.tailrace.broker.store.LaneKey;
 import java.util.Optional;
 
-/** Hands a row out: to an executor, which answers later, or to an attempt made in place, which answers at once. */
+/** Dispatches a due row of a lane, either to an executor that replies later or by attempting it synchronously. */
 @FunctionalInterface
 public interface Releaser {
 
     /**
-     * Releases a row, or gives it up if its standing says so. What it throws is no row's fault, and takes back the transaction.
+     * Dispatches the row, or rejects it if its status has a reject reason. An exception aborts the transaction and is
+     * not attributed to the row.
      *
-     * @return the answer, if it is there already; it passes no fence, since nobody else can have spoken meanwhile
+     * @return the outcome of a synchronous attempt, otherwise empty. It is not fenced, since no other event can
+     *     intervene.
      */
     Optional<LaneEvent> release(LaneKey key, LaneRow row);
 }

@@ -5,17 +5,17 @@ import io.tailrace.contract.record.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lane knows of one of its rows beside the record.
+ * The scheduling state of a row on a lane: its revision, due time and retry counters.
  *
- * @param state where it stands; {@link RowState#ABSENT} is never stored
- * @param turn the highest that was heard of: the fence
- * @param notBefore milliseconds since the epoch; 0 for a row that waits only for those before it, {@link Lane#NEVER} for one that waits
- *     until an operator lets it run. Of a released row: when its answer is overdue
- * @param attempts used; of a subscription's row a copy, the row itself is the authority
- * @param waits in a row that used no attempt: what their backoff counts
- * @param burial why the row is to be given up when it is released; null when it is to be tried
- * @param since when the wait until {@code notBefore} began, by the clock that {@code notBefore} is of; 0 when that is not known
- * @param failed whether it waits because an attempt failed, and not for something that is away, paused or not due
+ * @param state {@link RowState#ABSENT} is never stored
+ * @param turn the highest revision seen, which fences older events
+ * @param notBefore the due time in epoch milliseconds: 0 if the row waits only for earlier rows, {@link Lane#NEVER} if
+ *     it waits for an operator. For a dispatched row, the reply deadline.
+ * @param attempts the attempts used; for a row that executors run, a copy of the count in its table
+ * @param waits the number of consecutive waits that used no attempt, which determines their backoff
+ * @param burial why the row must become a dead letter when it is dispatched; null to attempt it
+ * @param since when the wait started, by the same clock as {@code notBefore}; 0 if unknown
+ * @param failed whether the row waits because an attempt failed, and not for an outage, a pause or its due time
  */
 public record Standing(
         RowState state,
@@ -27,29 +27,28 @@ public record Standing(
         long since,
         boolean failed) {
 
-    /** Clocks of two machines differ, and are set by a little all the time: a wait may be so much too long. */
+    /** Tolerance for clock skew and small adjustments. A wait can be this much too long. */
     public static final long CLOCK_STEP_MILLIS = 10_000;
 
-    /** Time for an answer: three times the longest run of a handler. Doubles each time, since executors that are down are no reason. */
+    /** Three times the longest handler run. Doubles after each timeout, because the executors may simply be down. */
     private static final long SILENCE_MILLIS = 900_000;
 
-    /** Longest time for an answer. */
     private static final long MAX_SILENCE_MILLIS = 4 * 3_600_000;
 
-    /** Rows that are released within one step are asked for at one instant, and their lane keeps its wake. */
+    /** Reply deadlines are rounded up to this, so that a lane's timer is not rewritten for every row. */
     private static final long SILENCE_STEP_MILLIS = 60_000;
 
-    /** Of a row that was never tried. */
+    /** The status of a row that has never been attempted. */
     public static final Standing FRESH = new Standing(RowState.WAITING, 0, 0, 0, 0, null);
 
-    /** Of a row of which no more is known. */
+    /** Creates a status with no failure and an unknown start of the wait. */
     public Standing(RowState state, int turn, long notBefore, int attempts, int waits, @Nullable Reason burial) {
         this(state, turn, notBefore, attempts, waits, burial, 0, false);
     }
 
     /**
-     * Whether the wait is over. It is also when it began at an instant that has not come yet: the clock was set back since, or another
-     * machine's was ahead, and the row would wait longer by as much.
+     * Whether the wait is over. A wait that started in the future also counts as over: the clock was set back or
+     * another machine's was ahead, and the row would otherwise wait that much longer.
      */
     boolean isDue(long now) {
         return notBefore <= now || (notBefore != Lane.NEVER && now < since - CLOCK_STEP_MILLIS);
@@ -73,7 +72,7 @@ public record Standing(
         return new Standing(RowState.WAITING, turn, instant, attempts, waits, burial, now, failed);
     }
 
-    /** Its table has another time for it: whatever it waited for before, it does not any more. */
+    /** Replaces the current wait with the due time from the row's table. */
     Standing retimed(LaneEvent event, long now) {
         int used = Math.max(attempts, event.attempts());
         return new Standing(RowState.WAITING, event.turn(), event.notBefore(), used, 0, null, now, false);

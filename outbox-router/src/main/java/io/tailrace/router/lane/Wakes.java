@@ -2,12 +2,15 @@ package io.tailrace.router.lane;
 
 import io.tailrace.broker.store.LaneKey;
 
-/** Where lanes leave word of when they want to be looked at. One wake for a lane: the one before is taken back first. */
+/**
+ * Schedules the times at which lanes are checked for due rows. A lane has at most one timer, so callers remove the old
+ * one first.
+ */
 public interface Wakes {
 
-    /** Wake this lane at an instant, in milliseconds since the epoch. */
+    /** Schedules a timer at a time in epoch milliseconds. */
     void add(LaneKey key, long at);
 
-    /** Do not wake it after all. */
+    /** Cancels the timer that was scheduled at this time. */
     void remove(LaneKey key, long at);
 }

@@ -1,8 +1,11 @@
 /**
- * Order that survives failure. A key whose row fails gets a lane; its later rows wait there, in their places, while all other keys
- * flow on. {@link io.tailrace.router.lane.LaneTable} is the state machine of a row on a lane, {@link io.tailrace.router.lane.Lanes}
- * applies it to a {@link io.tailrace.router.lane.Change}, which is written in one go. One mechanism with two users: the router's own rows are attempted in place and answer at once;
- * rows of a subscription are released to executors, and their answers come back as records. No Kafka, no clock, no chance in here.
+ * Preserves the order of each key across failures. When a row fails, its key gets a lane on which later rows wait,
+ * while other keys continue. A row without a key has its own lane, but shares one while it waits for a destination.
+ *
+ * <p>{@link io.tailrace.router.lane.Lanes} applies the transitions of {@link io.tailrace.router.lane.LaneTable} to a
+ * {@link io.tailrace.router.lane.Change} and stores it as a whole. The router attempts events synchronously; commands
+ * and subscribed events go to executors, which reply through Kafka. This package uses no Kafka client, system clock or
+ * randomness.
  */
 @NullMarked
 package io.tailrace.router.lane;

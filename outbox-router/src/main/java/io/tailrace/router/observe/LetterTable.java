@@ -1,22 +1,23 @@
 package io.tailrace.router.observe;
 
 /**
- * When each of many rows was given up, and why, in 13 bytes a slot: a hash table in arrays, by a hash of the row's id. That two of some
- * million ids share one of 64 bits is as good as impossible, and would cost a count of one. For one thread.
+ * A compact hash table from a dead letter's hashed row id to its reason and time, used for metrics. It uses linear
+ * probing and 13 bytes per slot. A collision of the 64-bit hashes is very unlikely and would only lower a count by one.
+ * Not thread-safe.
  */
 final class LetterTable {
 
     private static final int LEAST_SLOTS = 64;
 
-    /** What {@link #remove} returns when there is none. */
+    /** Returned by {@link #remove} if the id is absent. */
     static final long NONE = -1;
 
-    /** What {@link #oldest()} returns when the table is empty. */
+    /** Returned by {@link #oldest()} if the table is empty. */
     static final long NO_SECOND = Long.MAX_VALUE;
 
     private long[] ids = new long[LEAST_SLOTS];
     private int[] seconds = new int[LEAST_SLOTS];
-    /** 0 is an empty slot. */
+    /** The reason plus one; 0 marks an empty slot. */
     private byte[] reasons = new byte[LEAST_SLOTS];
 
     private int size;
@@ -26,10 +27,10 @@ final class LetterTable {
     }
 
     /**
-     * Adds one that is not there.
+     * Adds an id, which must be absent.
      *
      * @param reason from 0 to 126
-     * @param second since the epoch
+     * @param second epoch seconds
      */
     void put(long id, int reason, long second) {
         if (4L * (size + 1) > 3L * ids.length) {
@@ -39,7 +40,7 @@ final class LetterTable {
         size++;
     }
 
-    /** Takes one out, and returns its second times 128 plus its reason; {@link #NONE} when it is not there. */
+    /** Removes an id and returns {@code second * 128 + reason}, or {@link #NONE} if it is absent. */
     long remove(long id) {
         int slot = slot(id);
         while (reasons[slot] != 0 && ids[slot] != id) {
@@ -57,7 +58,7 @@ final class LetterTable {
         return found;
     }
 
-    /** The least second of all. */
+    /** Scans the table for the earliest time, in epoch seconds. */
     long oldest() {
         long least = NO_SECOND;
         for (int i = 0; i < ids.length; i++) {
@@ -68,7 +69,7 @@ final class LetterTable {
         return least;
     }
 
-    /** Moves up those behind an emptied slot that would not be found any more. */
+    /** Shifts later entries back into the gap, so that probing still finds them. */
     private void close(int emptied) {
         int gap = emptied;
         for (int slot = next(gap); reasons[slot] != 0; slot = next(slot)) {

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dead letters of one {@code x} that nobody has brought back yet, as their topic tells them. Written by one thread, read by any.
- * Not known, and so NaN, until the topic was read to its end once.
+ * Gauges for the number and age of a channel's current dead letters, fed from its dead letter topic. They are NaN until
+ * the topic has been read to its end once. Written by one thread, read by any.
  */
 public final class LiveLetters {
 
@@ -34,24 +34,24 @@ public final class LiveLetters {
             AtomicInteger count = new AtomicInteger();
             counts.put(reason, count);
             Gauge.builder("tailrace.dead.letters", count, each -> known ? each.get() : Double.NaN)
-                    .description("Rows that are dead letters now")
+                    .description("Current number of dead letters")
                     .tag("x", x)
                     .tag("reason", reason.text())
                     .strongReference(true)
                     .register(registry);
         }
         Gauge.builder("tailrace.oldest.dead.letter.age", this, all -> all.age(clock.millis()))
-                .description("Since the oldest of these dead letters was written")
+                .description("Age of the oldest dead letter")
                 .tag("x", x)
                 .baseUnit("seconds")
                 .strongReference(true)
                 .register(registry);
     }
 
-    /** A dead letter was written, in the place of any before it. */
+    /** Records a dead letter, replacing an earlier one with the same id. */
     public void parked(Bytes rowId, @Nullable Reason reason, long writtenAtMs) {
         released(rowId);
-        // What a newer release calls otherwise is counted all the same.
+        // An unknown reason from a newer release is counted as malformed.
         Reason counted = reason == null ? Reason.MALFORMED : reason;
         long second = Math.max(0, writtenAtMs / 1_000);
         letters.put(hash(rowId), counted.ordinal(), second);
@@ -59,7 +59,6 @@ public final class LiveLetters {
         count(counted, 1);
     }
 
-    /** A tombstone was written. */
     public void released(Bytes rowId) {
         long letter = letters.remove(hash(rowId));
         if (letter != LetterTable.NONE) {
@@ -71,7 +70,7 @@ public final class LiveLetters {
         }
     }
 
-    /** 64 bits of FNV-1a, mixed: ids are alike but for a few characters. */
+    /** 64-bit FNV-1a with a final mix, because ids often differ in only a few characters. */
     private static long hash(Bytes rowId) {
         long hash = 0xcbf29ce484222325L;
         for (byte each : rowId.array()) {
@@ -81,13 +80,13 @@ public final class LiveLetters {
         return hash ^ (hash >>> 33);
     }
 
-    /** The topic was read to its end. */
+    /** Call when the topic has been read to its end. */
     public void known() {
         lookForOldest();
         known = true;
     }
 
-    /** Not with each of many letters: it looks at all of them. */
+    /** Scans the whole table, so it is not called for every removal from a large table. */
     private void lookForOldest() {
         if (isOldestGone) {
             oldest = letters.oldest();

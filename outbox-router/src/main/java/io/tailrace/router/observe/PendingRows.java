@@ -7,25 +7,23 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Rows of each source that are committed and captured, and that the router has neither delivered nor put on a lane nor parked. Written
- * by one thread, read by any. Not known, and so NaN, until it was looked once.
+ * Gauges for each source's backlog: the rows in the raw topics that the router has not processed yet. They are NaN
+ * until the first measurement. Written by one thread, read by any.
  */
 public final class PendingRows {
 
-    /** Of {@link Backlog#oldestMs()}: no row is pending. */
+    /** The value of {@link Backlog#oldestMs()} if no row is pending. */
     private static final long NONE = Long.MAX_VALUE;
 
     /**
-     * What waits.
+     * The pending rows of one source.
      *
-     * @param rows how many
-     * @param oldestMs when the oldest of them was committed, in milliseconds since the epoch
+     * @param oldestMs the commit time of the oldest row, in epoch milliseconds
      */
     public record Backlog(long rows, long oldestMs) {
 
         private static final Backlog EMPTY = new Backlog(0, NONE);
 
-        /** Both together. */
         public Backlog plus(Backlog other) {
             return new Backlog(rows + other.rows, Math.min(oldestMs, other.oldestMs));
         }
@@ -40,21 +38,21 @@ public final class PendingRows {
     private final Map<String, Seen> sources = new HashMap<>();
 
     /**
-     * Registers its meters.
+     * Registers the gauges.
      *
-     * @param names of the sources, by {@code ce_source}
+     * @param names the source names, by {@code ce_source}
      */
     public PendingRows(MeterRegistry registry, InstantSource clock, Map<String, String> names) {
         names.forEach((ceSource, name) -> {
             Seen seen = new Seen();
             sources.put(ceSource, seen);
             Gauge.builder("tailrace.pending.rows", seen, each -> each.known ? each.backlog.rows() : Double.NaN)
-                    .description("Captured rows that the router has neither delivered nor put aside")
+                    .description("Captured rows that the router has not processed yet")
                     .tag("source", name)
                     .strongReference(true)
                     .register(registry);
             Gauge.builder("tailrace.oldest.pending.age", seen, each -> age(each, clock.millis()))
-                    .description("Since the oldest of these rows was committed")
+                    .description("Time since the commit of the oldest unprocessed row")
                     .tag("source", name)
                     .baseUnit("seconds")
                     .strongReference(true)
@@ -62,7 +60,7 @@ public final class PendingRows {
         });
     }
 
-    /** What a look has seen, by {@code ce_source}; a source that is not in it has nothing that waits. */
+    /** Sets the measured backlogs, by {@code ce_source}. An absent source has no pending rows. */
     public void saw(Map<String, Backlog> backlogs) {
         sources.forEach((source, seen) -> {
             seen.backlog = backlogs.getOrDefault(source, Backlog.EMPTY);
@@ -70,7 +68,7 @@ public final class PendingRows {
         });
     }
 
-    /** It cannot be looked. What was seen to wait waits on and grows older; where nothing was, nobody knows. */
+    /** Records a failed measurement. A known backlog keeps ageing; an empty one becomes unknown. */
     public void sawNothing() {
         sources.values().stream()
                 .filter(seen -> seen.backlog.oldestMs() == NONE)

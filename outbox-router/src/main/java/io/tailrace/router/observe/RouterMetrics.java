@@ -20,14 +20,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
 
 /**
- * Everything the router counts. Counts are of work done, not of work committed: after a crash the rows of an open transaction are
- * counted again. Labels are bounded: {@code x}, {@code reason}, and the topics that are down. For use by many threads.
+ * Registers and updates the {@code tailrace.router.*} metrics. They include uncommitted work, so the rows of an aborted
+ * transaction are counted again. Label values are bounded: channels, reasons and unavailable topics. Thread-safe.
  */
 public final class RouterMetrics {
 
     private static final String PREFIX = "tailrace.router.";
 
-    /** A half is none: a limit must be more than 0. */
+    /** Bucket bounds must be positive, so 0.5 is the bucket for zero attempts. */
     private static final double[] ATTEMPTS = {0.5, 1, 2, 3, 5, 10, 20};
 
     private final MeterRegistry registry;
@@ -39,37 +39,36 @@ public final class RouterMetrics {
     private final AtomicInteger destinationsDown = new AtomicInteger();
     private final AtomicInteger intakeStopped = new AtomicInteger();
     private final MultiGauge topicDown;
-    /** A row costs microseconds, and finding a meter by name and labels is a good part of one. */
+    /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
     private final Map<String, Counter> counters = new ConcurrentHashMap<>();
 
-    /** By the clock of the machine. */
     public RouterMetrics(MeterRegistry registry) {
         this(registry, InstantSource.system());
     }
 
-    /** Every meter is there from the start: a rate counts from zero, and not from the first row. */
+    /** Registers the meters eagerly, so that rates start from zero and include the first row. */
     public RouterMetrics(MeterRegistry registry, InstantSource clock) {
         this.registry = registry;
-        this.commitToRouted = timer("commit.to.routed", "From the commit of a row's transaction to its route");
-        this.lateness = timer("lateness", "From the instant a command was due to its route");
+        this.commitToRouted = timer("commit.to.routed", "Time from a row's commit until it is routed");
+        this.lateness = timer("lateness", "Time from a command's due time until it is dispatched");
         this.blocked = timer("blocked", "How long a key was blocked");
         this.attempts = DistributionSummary.builder(PREFIX + "attempts")
-                .description("Failed attempts of a row of the router when it was delivered or given up")
+                .description("Failed attempts of an event before it was delivered or became a dead letter")
                 .serviceLevelObjectives(ATTEMPTS)
                 .register(registry);
-        gauge("blocked.keys", "Keys whose rows wait", TaskLanes::keys);
+        gauge("blocked.keys", "Keys that have waiting rows", TaskLanes::keys);
         gauge("parked.rows", "Rows that wait on lanes", TaskLanes::rows);
-        gauge("parked.bytes", "Bytes of these rows", TaskLanes::bytes);
-        gauge("scheduled.commands", "Commands that wait for their time", TaskLanes::commands);
+        gauge("parked.bytes", "Size of the rows that wait on lanes", TaskLanes::bytes);
+        gauge("scheduled.commands", "Commands that are not yet due", TaskLanes::commands);
         Gauge.builder(PREFIX + "oldest.blocked.age", tasks, all -> age(oldest(all), clock.millis()))
-                .description("How long the key is blocked that is blocked longest")
+                .description("Time since the oldest blocked key became blocked")
                 .baseUnit("seconds")
                 .register(registry);
         Gauge.builder(PREFIX + "destinations.down", destinationsDown, Number::doubleValue)
-                .description("Destinations that rows wait for")
+                .description("Unavailable destinations that rows wait for")
                 .register(registry);
         for (String x : List.of(Topics.EVENTS, Topics.COMMANDS)) {
-            routed(x);
+            routedCounter(x);
             retrying(x);
             for (Reason reason : Reason.values()) {
                 deadLetters(x, reason);
@@ -77,66 +76,60 @@ public final class RouterMetrics {
         }
         releasedOf(Topics.COMMANDS);
         Gauge.builder(PREFIX + "intake.stopped", intakeStopped, Number::doubleValue)
-                .description("1 while no row is taken in, because of an outage that is nobody's row")
+                .description("1 while an outage suspends the consumption of all rows")
                 .register(registry);
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
                 .register(registry);
     }
 
-    /** The lanes of a task that was opened; they are counted until it is closed. */
+    /** Adds a task, which counts toward the gauges until it is unregistered. */
     public TaskLanes opened() {
         TaskLanes lanes = new TaskLanes(blocked);
         tasks.add(lanes);
         return lanes;
     }
 
-    /** A task went elsewhere, and its lanes with it. */
     public void closed(TaskLanes lanes) {
         tasks.remove(lanes);
     }
 
-    /** An event reached its destination. */
     public void routed(String x, Duration sinceCommit) {
-        routed(x).increment();
+        routedCounter(x).increment();
         commitToRouted.record(sinceCommit);
     }
 
-    /** A command became due. */
     public void due(String x, Duration late) {
-        routed(x).increment();
+        routedCounter(x).increment();
         lateness.record(late);
     }
 
-    /** An attempt failed and is made again. */
     public void retried(String x) {
         retrying(x).increment();
     }
 
-    /** A row of a subscription was released. */
     public void released(String x) {
         releasedOf(x).increment();
     }
 
-    /** A row was given up. */
     public void deadLettered(String x, Reason reason) {
         deadLetters(x, reason).increment();
     }
 
-    /** A row of the router was delivered or given up after so many failed attempts. */
+    /** Records the failed attempts of an event that was delivered or became a dead letter. */
     public void settledAfter(int failedAttempts) {
         attempts.record(failedAttempts);
     }
 
-    /** How many destinations rows wait for. */
+    /** Sets the number of unavailable destinations that rows wait for. */
     public void destinationsDown(int count) {
         destinationsDown.set(count);
     }
 
     /**
-     * Which topics cannot be written; no others have a series.
+     * Replaces the series of unwritable topics.
      *
-     * @param states by topic, each in a word
+     * @param states the {@code state} label, by topic
      */
     public void topicsDown(Map<String, String> states) {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
@@ -144,28 +137,27 @@ public final class RouterMetrics {
         topicDown.register(rows, true);
     }
 
-    /** Whether an outage keeps rows from being taken in. */
     public void intakeStopped(boolean isStopped) {
         intakeStopped.set(isStopped ? 1 : 0);
     }
 
-    private Counter routed(String x) {
+    private Counter routedCounter(String x) {
         return counter("routed", "Rows routed", x);
     }
 
     private Counter retrying(String x) {
-        return counter("retried", "Attempts that failed and are made again", x);
+        return counter("retried", "Failed attempts that are retried", x);
     }
 
     private Counter releasedOf(String x) {
-        return counter("released", "Rows released to executors", x);
+        return counter("released", "Rows dispatched from lanes to executors", x);
     }
 
     private Counter deadLetters(String x, Reason reason) {
         return counters.computeIfAbsent(
                 "dead.letters " + x + ' ' + reason,
                 any -> Counter.builder(PREFIX + "dead.letters")
-                        .description("Rows given up")
+                        .description("Rows that became dead letters")
                         .tag("x", x)
                         .tag("reason", reason.text())
                         .register(registry));
@@ -197,7 +189,7 @@ public final class RouterMetrics {
                 .register(registry);
     }
 
-    /** Seconds from the oldest until now; 0 when there is none. */
+    /** The age in seconds; 0 if {@code oldest} is {@code Long.MAX_VALUE}, which means none. */
     static double age(long oldest, long now) {
         return oldest == Long.MAX_VALUE ? 0 : Math.max(0, now - oldest) / 1000.0;
     }

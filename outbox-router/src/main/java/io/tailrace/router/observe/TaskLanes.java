@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What lanes one task has. Written by its stream thread, read by any. */
+/**
+ * Counts the blocked keys, waiting rows and scheduled commands of one stream task. Written by its stream thread, read
+ * by any.
+ */
 public final class TaskLanes {
 
     private final Timer blocked;
@@ -21,7 +24,7 @@ public final class TaskLanes {
         this.blocked = blocked;
     }
 
-    /** There are more than were looked at, since reading them all would take its time: estimates. */
+    /** Raises the counts to the stores' estimates, for a task with too many lanes to count at startup. */
     public void foundMore(long keysInAll, long rowsInAll) {
         keys.set(Math.max(keys.get(), keysInAll));
         rows.set(Math.max(rows.get(), rowsInAll));

@@ -1,4 +1,4 @@
-/** What the router shows of itself: its metrics, under one prefix and in base units. */
+/** The router's metrics: throughput, blocked keys, backlog and dead letters, all in base units. */
 @NullMarked
 package io.tailrace.router.observe;
 

@@ -18,22 +18,22 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is due, and when. Two things are remembered beside the index, both lower bounds, both rebuilt when it is opened:
+ * A persistent index of scheduled commands and lane timers, ordered by due time. It keeps two lower bounds in memory
+ * and rebuilds them when it is opened:
  *
  * <ul>
- *   <li>{@code cursor}: no entry stands before it. Deleted entries lie there in thousands, and a scan from the beginning would walk
- *       over each of them again.
- *   <li>{@code nextAt}: nothing is due before it. It may be too early by an entry that was taken away; then one scan finds out.
+ * <li>{@code cursor}: no entry sorts before it. Scans start there to avoid thousands of tombstones.
+ * <li>{@code nextAt}: nothing is due before it. After a removal it can be too early, which the next scan corrects.
  * </ul>
  *
  * <p>For use by one stream thread at a time.
  */
 public final class Agenda implements Wakes {
 
-    /** Entries read at once: few enough to be thrown away when the budget ends, enough to make the seek cheap. */
+    /** Large enough to amortize the seek, small enough to discard when the budget runs out. */
     private static final int CHUNK = 64;
 
-    /** Of {@link #nextAt()}: the index is empty. */
+    /** Returned by {@link #nextAt()} when the index is empty. */
     public static final long NOTHING_DUE = Long.MAX_VALUE;
 
     private final ByteStore store;
@@ -48,8 +48,8 @@ public final class Agenda implements Wakes {
     private long commands;
 
     /**
-     * The position of a row's command, by which a change or a cancellation finds it. An older release adds and fires entries without
-     * notes, so either may exist without the other.
+     * Points from a row to its index entry, for rescheduling and cancellation. An older release adds and fires entries
+     * without pointers, so either may exist without the other.
      */
     private record Note(String source, Bytes position) {
         static Note read(ByteReader in) {
@@ -70,10 +70,8 @@ public final class Agenda implements Wakes {
     }
 
     /**
-     * Opens the index; the first tick looks where it begins.
-     *
-     * @param past where commands stand in it
-     * @param counted hears how many commands wait, each time that changes
+     * @param past stores the pointers from rows to their index entries
+     * @param counted receives the number of scheduled commands whenever it changes
      */
     public Agenda(ByteStore store, ByteStore past, LongConsumer counted) {
         this.store = store;
@@ -85,8 +83,8 @@ public final class Agenda implements Wakes {
     }
 
     /**
-     * Removes what a release before this one has left: commands that wait for ever, which only a change of their row can bring on, and
-     * that brings an entry of its own; and notes whose entries it has fired. To be called once, before anything is fired.
+     * Removes the leftovers of an older release: pointers to fired entries, and commands that are never due. The latter
+     * run only after a change to their row, which adds a new entry. Call once, before firing.
      */
     public void begin() {
         Bytes from = DueCodec.first(NOTHING_DUE);
@@ -121,7 +119,7 @@ public final class Agenda implements Wakes {
         all.include(position, command.at());
     }
 
-    /** Forgets the command of a row, if one waits. */
+    /** Removes the scheduled command of a row, if any. */
     public void forget(String source, String rowId) {
         Bytes position = positionOf(source, rowId);
         if (position != null) {
@@ -131,14 +129,14 @@ public final class Agenda implements Wakes {
     }
 
     /**
-     * Whether a command need not be added, because one of its row waits that is no worse.
+     * Whether an existing entry of the same row makes this command redundant.
      *
-     * @param isNews whether the row's table says when it is due; an executor that found it too early may have looked before the last change,
-     *     and its answer never makes a command later
+     * @param isNews true if the due time comes from the row's table. An executor's {@code early} reply may predate the
+     *     last change, so it never postpones a command.
      */
     public boolean covers(Due.Command command, boolean isNews) {
         Bytes position = positionOf(command.source(), command.rowId());
-        // A release before this one may have fired it and left the note.
+        // An older release may have fired the entry and left its pointer.
         if (position == null || store.get(position) == null) {
             return false;
         }
@@ -148,10 +146,10 @@ public final class Agenda implements Wakes {
     }
 
     /**
-     * The clock was set back. Commands that wait for the rest of a time would wait longer by as much: they go now, and whoever finds them
-     * too early says what is left.
+     * Makes commands with a relative delay due now, since they would otherwise wait too long. If that is too early, the
+     * executor replies with the remaining delay.
      *
-     * @param admit cuts a command that was stored under a higher limit: it is written again
+     * @param admit applies the current size limit, because the command is written again
      */
     public void clockWasSetBack(long now, UnaryOperator<Due.Command> admit) {
         for (Note note : notesWhere(each -> each.seq().equals(Due.Command.PUT_BACK) && each.at() > now)) {
@@ -167,7 +165,7 @@ public final class Agenda implements Wakes {
         return value == null ? null : Note.read(value).position();
     }
 
-    /** Deletes the note of an entry that is gone. A later entry of the same row keeps its note. */
+    /** Deletes the pointer to a removed entry, unless it already points to a later entry of the same row. */
     private void deleteNote(Note note) {
         String rowId = DueCodec.Position.of(note.position()).rowId();
         if (Objects.equals(note.position(), positionOf(note.source(), rowId))) {
@@ -204,7 +202,7 @@ public final class Agenda implements Wakes {
         store.delete(DueCodec.position(key, at));
     }
 
-    /** Nothing is due before; {@link #NOTHING_DUE} when nothing is at all. */
+    /** A lower bound of the next due time; {@link #NOTHING_DUE} if the index is empty. */
     public long nextAt() {
         return all.nextAt;
     }
@@ -214,16 +212,16 @@ public final class Agenda implements Wakes {
         return wakes.nextAt;
     }
 
-    /** Whether something may be due: one comparison. */
+    /** Whether an entry may be due. Does not read the store. */
     public boolean isDue(long now) {
         return all.nextAt <= now;
     }
 
     /**
-     * Fires what is due, in order, as far as the budget goes. An entry is gone from the index before it is fired; what it adds may
-     * be due in the same call.
+     * Fires due entries in order, within the budget. Each is removed before its action runs. Entries that an action
+     * adds can fire in the same call.
      *
-     * @param now milliseconds since the epoch
+     * @param now epoch milliseconds
      */
     public void fire(long now, Budget budget, Consumer<Due> action) {
         fire(all, now, budget, action);
@@ -240,7 +238,7 @@ public final class Agenda implements Wakes {
     private void fire(Scan scan, long now, Budget budget, Consumer<Due> action) {
         while (scan.nextAt <= now) {
             List<ByteStore.Entry> entries = store.from(scan.cursor, CHUNK);
-            // From here on the bound is made anew: by the entry at which this ends, and by whatever the actions add.
+            // Recompute the bound from the entry at which the scan stops and from the entries that actions add.
             scan.nextAt = NOTHING_DUE;
             for (ByteStore.Entry entry : entries) {
                 Due due = DueCodec.due(entry.key(), entry.value());
@@ -257,9 +255,8 @@ public final class Agenda implements Wakes {
                     action.accept(due);
                 }
                 if (scan.nextAt <= now || isLast(entry, entries)) {
-                    // What was added is due as well, perhaps before the next that was read, and the cursor must not
-                    // pass it; or more
-                    // may stand behind what was read. Either way: read again.
+                    // Read again: an added entry is due and may sort before the next one in this batch, or more entries
+                    // may follow the batch.
                     scan.nextAt = Math.min(scan.nextAt, due.at());
                     break;
                 }

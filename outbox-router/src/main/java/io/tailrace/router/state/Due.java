@@ -5,45 +5,36 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
-/** Something that waits for an instant. */
+/** An entry in the router's index of due times: a lane timer or a scheduled command. */
 public sealed interface Due {
 
-    /** Not before this instant, in milliseconds since the epoch. */
+    /** The due time in epoch milliseconds. */
     long at();
 
-    /**
-     * A lane is to be looked at.
-     *
-     * @param at when
-     * @param lane which
-     */
+    /** A timer at which a lane is checked for due rows. */
     record Wake(long at, LaneKey lane) implements Due {}
 
     /**
-     * A command is to be routed. It blocks nobody.
+     * A command that is dispatched at its due time. It does not block its key while it waits.
      *
-     * @param at when
-     * @param seq commands of one instant become due in this order: that of the row, or one for all carriers that were put back
-     * @param turn that this record speaks of
-     * @param rowId whose it is
-     * @param record that carries it
+     * @param seq orders commands with the same due time: the row's own place, or {@link #PUT_BACK}
      */
     record Command(long at, Place seq, int turn, String rowId, RawRecord record) implements Due {
 
-        /** Of carriers that were put back: they wait for the rest of a time, and not until an instant that their row has. */
+        /**
+         * The {@code seq} of a command that was rescheduled after an {@code early} reply. Its due time comes from a
+         * relative delay, not from its row.
+         */
         public static final Place PUT_BACK = new Place(0, 0);
 
-        /** The same with another record of the row. */
         public Command with(RawRecord changed) {
             return new Command(at, seq, turn, rowId, changed);
         }
 
-        /** The same at another instant. */
         Command at(long instant) {
             return new Command(instant, seq, turn, rowId, record);
         }
 
-        /** Database of the row. */
         String source() {
             return record.headers().text(HeaderName.CE_SOURCE).orElse("");
         }

@@ -5,13 +5,14 @@ import io.tailrace.router.lane.ByteStore;
 import java.util.function.Consumer;
 
 /**
- * The instant up to which scheduled commands are dispatched. Normally that is the present.
+ * Determines the instant up to which scheduled commands are dispatched, which is normally the present.
  *
- * <p>A task that finds a command overdue is behind, and its unread backlog may hold one that fell due earlier. While the task catches up,
- * this clock follows the commit times of the commands that it reads. So they leave in the order they would have had without the delay.
- * A processor cannot see the end of its input: catching up ends when the backlog has paused, or at a deadline.
+ * <p>A task that finds an overdue command is lagging, and its unread backlog may hold one that was due earlier. While
+ * the task catches up, this clock follows the commit times of the commands that it reads. They are thus dispatched in
+ * the same order as without the lag. A processor cannot see the end of its input, so catching up ends when the backlog
+ * pauses, or at a deadline.
  *
- * <p>Instants are milliseconds since 1970. For use by one stream thread at a time.
+ * <p>Instants are epoch milliseconds. For use by one stream thread at a time.
  */
 public final class DueClock {
 
@@ -29,7 +30,7 @@ public final class DueClock {
     private long endsAt = NONE;
     private long deadline;
 
-    /** Where the last command stands that is due and queued. Stored: a later commit must not overtake it after a restart. */
+    /** The index time of the last queued due command. Stored, so that a later commit cannot overtake it after a restart. */
     private long queuedAt;
 
     DueClock(Agenda agenda, ByteStore store) {
@@ -48,7 +49,7 @@ public final class DueClock {
         return isCatchingUp() ? Math.min(now, Math.max(readUpTo, queuedAt)) : now;
     }
 
-    /** Starts to catch up from a past instant, for at most as long as that lies back. */
+    /** Starts to catch up from a past instant, for at most {@code now - from}. */
     public void catchUp(long from, long now) {
         if (!isCatchingUp()) {
             readUpTo = from;
@@ -65,7 +66,10 @@ public final class DueClock {
         }
     }
 
-    /** A raw record was read while catching up. An event only shows that the backlog goes on: its topic may be read ahead. */
+    /**
+     * Records that a raw record was read while catching up. An event only shows that the backlog continues, because its
+     * topic may be read ahead.
+     */
     public void read(long committed, boolean isCommand, long now) {
         if (isCommand) {
             readUpTo = committed;
@@ -80,7 +84,7 @@ public final class DueClock {
         return Math.min(limit(now), Math.max(committed, queuedAt));
     }
 
-    /** A command that is due was queued at this instant, behind others. */
+    /** Records the instant at which a due command was queued behind others. */
     public void queued(long at) {
         if (at != queuedAt) {
             queuedAt = at;

@@ -9,7 +9,10 @@ import io.tailrace.router.decode.RawRecord;
 import io.tailrace.router.lane.LaneCodec;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of the index. A position is {@code instant, type, identity}, so commands of one instant sort in the order of their rows. */
+/**
+ * Serializes the keys and values of the index of due times. A key (position) is {@code instant, type, identity}, so
+ * commands with the same due time sort in row order.
+ */
 final class DueCodec {
 
     private static final int LAYOUT = 1;
@@ -68,7 +71,7 @@ final class DueCodec {
             return new Due.Wake(at, LaneKey.read(in));
         }
         Position fields = Position.of(position);
-        RawRecord record = LaneCodec.readRecord(new ByteReader(value).version(LAYOUT, "a command that waits"));
+        RawRecord record = LaneCodec.readRecord(new ByteReader(value).version(LAYOUT, "a scheduled command"));
         return new Due.Command(at, fields.seq(), fields.turn(), fields.rowId(), record);
     }
 }

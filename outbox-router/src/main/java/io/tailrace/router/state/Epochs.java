@@ -8,7 +8,7 @@ import java.util.Map;
 /** The highest epoch in which a task has dispatched a command, by source. For use by one stream thread at a time. */
 public final class Epochs {
 
-    /** Is not stored. */
+    /** The default epoch, which is not stored. */
     private static final int FIRST = 1;
 
     private final Notes notes;

@@ -6,27 +6,27 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The turns at which rows were done, the last few thousand of them. A lane that has lost its last row is gone, and its fence with it;
- * an answer of an older turn that comes after that, from a worker that had been held up, would block the key or park a row that is
- * done. What is forgotten costs a release too many, which the row's own fence answers.
+ * Remembers the final revisions of the last few thousand finished rows, so that late executor replies can be ignored. A
+ * lane's fence is deleted with the row, so a late reply could otherwise block the key or write a dead letter for a
+ * completed row. An evicted entry costs one extra dispatch, which the row's table fences.
  *
- * <p>And the turns up to which events were let go that were on no lane: an answer that held them, and was overtaken, is to hold them no more.
+ * <p>Also remembers events that were resumed while on no lane, so that a reply overtaken by the resume does not pause
+ * them again.
  *
- * <p>A ring of slots in the store, so that it never grows, and its contents on the heap. For use by one stream thread at a time.
+ * <p>Stored as a fixed-size ring and cached on the heap. For use by one stream thread at a time.
  */
 public final class Finished {
 
-    /** Before what was let go; the name of no subscription. */
+    /** Marks the entries of resumed rows. No subscription name starts with it. */
     private static final String LET_GO = "*";
 
-    /** More than are done between an answer and its echo: an executor does not send what is older than a part of its session. */
+    /**
+     * Exceeds the rows that finish while a reply is delayed: executors drop replies older than a fraction of their
+     * session timeout.
+     */
     static final int SLOTS = 4_096;
 
-    /**
-     * One slot.
-     *
-     * @param number counts all that were ever written; the slot is what is left of it
-     */
+    /** @param number the sequence number of the write; modulo {@link #SLOTS} it gives the slot */
     private record Entry(long number, String row, int turn) {}
 
     private final Notes notes;
@@ -34,18 +34,18 @@ public final class Finished {
     private final Entry[] slots = new Entry[SLOTS];
     private long next;
 
-    /** Reads what the store holds: {@link #SLOTS} values at most. */
+    /** Loads the ring from the store. */
     public Finished(ByteStore store) {
         this.notes = new Notes(store, Notes.Section.FINISHED_ROWS);
         notes.each(in -> remember(new Entry(in.varint(), in.text(), in.int4())));
     }
 
-    /** A row is done, and no later turn will say otherwise. */
+    /** Records that all revisions of a row up to this one are finished. */
     public void add(String subscription, String source, String rowId, int turn) {
         add(row(subscription, source, rowId), turn);
     }
 
-    /** What was said of a row up to a turn holds it no more, whenever that is heard. */
+    /** Records a resume: replies up to this revision no longer delay the row, whenever they arrive. */
     public void letGo(String subscription, String source, String rowId, int turn) {
         add(LET_GO + row(subscription, source, rowId), turn);
     }
@@ -57,7 +57,10 @@ public final class Finished {
         }
     }
 
-    /** The table has a row at this turn. Later turns that were finished are lost in a failover, and will be used again. */
+    /**
+     * Lowers the finished revision to the one in the row's table. A failover has lost the later revisions, and they
+     * will be reused.
+     */
     public void reopen(String subscription, String source, String rowId, int turn) {
         if (isOver(subscription, source, rowId, turn + 1)) {
             write(row(subscription, source, rowId), turn);
@@ -84,12 +87,12 @@ public final class Finished {
         }
     }
 
-    /** Whether a turn is from before its row was done. */
+    /** Whether the row finished at this revision or a later one. */
     public boolean isOver(String subscription, String source, String rowId, int turn) {
         return isUpTo(row(subscription, source, rowId), turn);
     }
 
-    /** Whether what was said of a row at a turn holds it no more. */
+    /** Whether a resume has superseded the reply with this revision. */
     public boolean wasLetGo(String subscription, String source, String rowId, int turn) {
         return isUpTo(LET_GO + row(subscription, source, rowId), turn);
     }
@@ -99,7 +102,7 @@ public final class Finished {
         return entry != null && turn <= entry.turn();
     }
 
-    /** In any order: a slot and a row keep what has the highest number. */
+    /** Entries may be loaded in any order; each row keeps the one with the highest number. */
     private void remember(Entry entry) {
         int slot = (int) (entry.number() % SLOTS);
         Entry overwritten = slots[slot];

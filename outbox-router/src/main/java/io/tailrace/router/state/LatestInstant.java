@@ -3,22 +3,22 @@ package io.tailrace.router.state;
 import io.tailrace.router.lane.ByteStore;
 
 /**
- * The latest instant that a task has seen on any machine, to within a minute. A clock that shows less was set back, or is another machine's:
- * what waits until an instant of the former clock would wait too long. One value in the store, written once a minute at most. For use by
- * one stream thread at a time.
+ * Detects that the clock has moved backwards, by storing the latest time that a task has seen. This happens when the
+ * clock is adjusted or the task moves to another machine, and would make stored timers fire late.
+ *
+ * <p>A steady clock causes at most one write a minute. For use by one stream thread at a time.
  */
 public final class LatestInstant {
 
     private static final long WRITTEN_EVERY_MILLIS = 60_000;
 
-    /** Clocks of two machines differ by less, as a rule. */
+    /** Exceeds the usual clock skew between machines. */
     private static final long STEP_MILLIS = 10_000;
 
     private final Notes notes;
     private long latest;
     private long written;
 
-    /** Reads what the store holds. */
     public LatestInstant(ByteStore store) {
         this.notes = new Notes(store, Notes.Section.LATEST_INSTANT);
         written = notes.instant();
@@ -26,10 +26,10 @@ public final class LatestInstant {
     }
 
     /**
-     * Takes note of the present instant.
+     * Records the current time.
      *
-     * @param now milliseconds since the epoch
-     * @return by how many milliseconds the clock was set back since the last call; 0 if it was not
+     * @param now epoch milliseconds
+     * @return the milliseconds by which the clock moved backwards; 0 if within the tolerance
      */
     public long passed(long now) {
         long back = latest - now;

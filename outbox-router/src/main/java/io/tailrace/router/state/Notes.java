@@ -7,7 +7,10 @@ import io.tailrace.router.lane.ByteStore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One section of the store {@code past}. A key starts with the section's code; an older release ignores sections that it does not know. */
+/**
+ * Reads and writes one key range of the state store {@code past}, which holds a task's auxiliary state. A key starts
+ * with the section's code; an older release ignores unknown sections.
+ */
 public record Notes(ByteStore store, Section section) {
 
     private static final int LAYOUT = 1;
@@ -47,7 +50,6 @@ public record Notes(ByteStore store, Section section) {
         store.delete(key.done());
     }
 
-    /** Reads every value. */
     public void each(Consumer<ByteReader> value) {
         store.find(key().done(), end(), entry -> {
             value.accept(reader(entry.value()));

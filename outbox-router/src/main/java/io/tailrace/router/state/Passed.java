@@ -8,21 +8,22 @@ import io.tailrace.router.lane.ByteStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key has delivered since one of its rows died: whether the row, replayed, comes late. Only a key with dead letters has a note.
- * Rows of a key are delivered in their order, so nothing newer than a row was delivered before it died, and once something newer than
- * the last of its dead was, no more need be known: a note is written once for each dead letter, once for what passes it, and no other
- * row costs more than a look, or nothing while no key of the task has one. For use by one stream thread at a time.
+ * Tracks whether newer events of a key were delivered after one became a dead letter, so that its replay can be marked
+ * as late. Destination offsets cannot tell this, because compaction and retention remove records.
+ *
+ * <p>Only keys with dead letters have an entry. Rows of a key are delivered in order, so the entry is written once per
+ * dead letter and once for the first newer delivery. Other rows cost one read, or none while the task has no entries.
+ * For use by one stream thread at a time.
  */
 public final class Passed {
 
     /**
-     * The note of a key.
-     *
-     * @param out dead letters that are there, as far as the router knows: a release before did not tell it of those that expired
-     * @param lastDead largest place among those that died
-     * @param delivered largest place that was delivered since, null when none was
+     * @param deadLetters the key's known dead letters; may be too high, because an older release did not report expired ones
+     * @param lastDead the highest place of a dead letter
+     * @param delivered the highest recorded place delivered since; null if none
      */
-    private record Note(int out, Place lastDead, @Nullable Place delivered) {}
+    private record Note(
+            int deadLetters, Place lastDead, @Nullable Place delivered) {}
 
     private final Notes notes;
     private boolean isEmpty;
@@ -32,26 +33,21 @@ public final class Passed {
         this.isEmpty = notes.isEmpty();
     }
 
-    /**
-     * A row of the key died.
-     *
-     * @param again whether it had died before: then its dead letter is counted
-     */
+    /** @param again true if a replayed row failed again; its dead letter is then already counted */
     public void died(LaneKey key, Place place, boolean again) {
         Note before = read(key);
         if (again) {
-            // Without a note nobody knows what was delivered meanwhile, and it stays so.
+            // Do not create a missing entry either: the deliveries in between are unknown.
             return;
         }
         write(
                 key,
                 before == null
                         ? new Note(1, place, null)
-                        : new Note(before.out() + 1, later(before.lastDead(), place), before.delivered()));
+                        : new Note(before.deadLetters() + 1, later(before.lastDead(), place), before.delivered()));
         isEmpty = false;
     }
 
-    /** A row of the key was delivered. */
     public void delivered(LaneKey key, Place place) {
         if (isEmpty) {
             return;
@@ -63,11 +59,11 @@ public final class Passed {
         Place before = note.delivered();
         boolean isNews = before == null || (before.compareTo(note.lastDead()) < 0 && before.compareTo(place) < 0);
         if (isNews) {
-            write(key, new Note(note.out(), note.lastDead(), place));
+            write(key, new Note(note.deadLetters(), note.lastDead(), place));
         }
     }
 
-    /** Whether newer rows of the key were delivered since this one died; when nobody knows, they may have been. */
+    /** Whether newer rows of the key were delivered since this one became a dead letter; true if unknown. */
     public boolean isLate(LaneKey key, Place place) {
         Note note = read(key);
         if (note == null) {
@@ -77,14 +73,17 @@ public final class Passed {
         return delivered != null && place.compareTo(delivered) < 0;
     }
 
-    /** The dead letter of a row is gone: it was replayed and delivered, discarded, or has expired. The last of a key takes the note with it. */
+    /**
+     * Records that a dead letter was delivered by a replay, discarded or expired. The entry is deleted with the key's
+     * last dead letter.
+     */
     public void redeemed(LaneKey key) {
         Note note = read(key);
         if (note == null) {
             return;
         }
-        if (note.out() > 1) {
-            write(key, new Note(note.out() - 1, note.lastDead(), note.delivered()));
+        if (note.deadLetters() > 1) {
+            write(key, new Note(note.deadLetters() - 1, note.lastDead(), note.delivered()));
         } else {
             notes.delete(at(key));
         }
@@ -99,13 +98,14 @@ public final class Passed {
         if (in == null) {
             return null;
         }
-        int out = in.int4();
+        int deadLetters = in.int4();
         Place lastDead = Place.unpacked(in.varint());
-        return new Note(out, lastDead, in.byte1() == 0 ? null : Place.unpacked(in.varint()));
+        return new Note(deadLetters, lastDead, in.byte1() == 0 ? null : Place.unpacked(in.varint()));
     }
 
     private void write(LaneKey key, Note note) {
-        ByteWriter out = notes.value().varint(note.out()).varint(note.lastDead().packed());
+        ByteWriter out =
+                notes.value().varint(note.deadLetters()).varint(note.lastDead().packed());
         Place delivered = note.delivered();
         notes.put(at(key), delivered == null ? out.byte1(0) : out.byte1(1).varint(delivered.packed()));
     }
