@@ -11,7 +11,7 @@ class RememberedTest {
     private final List<Integer> workedOut = new ArrayList<>();
 
     @Test
-    void whatWasAskedIsNotWorkedOutAgainAndNamesWithoutEndDoNotFillTheHeap() {
+    void cachesValuesAndClearsWhenFull() {
         Remembered<Integer, String> remembered = new Remembered<>(3);
         for (int question : List.of(1, 2, 1, 3, 2, 1)) {
             assertThat(remembered.of(question, this::text)).isEqualTo("answer " + question);
@@ -21,7 +21,7 @@ class RememberedTest {
         remembered.of(4, this::text);
         remembered.of(4, this::text);
         remembered.of(1, this::text);
-        assertThat(workedOut).as("the fourth takes the room of the others").containsExactly(1, 2, 3, 4, 1);
+        assertThat(workedOut).as("the fourth key clears the cache").containsExactly(1, 2, 3, 4, 1);
     }
 
     private String text(int question) {

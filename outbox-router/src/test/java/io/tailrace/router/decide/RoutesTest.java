@@ -33,7 +33,7 @@ class RoutesTest {
         "sales.order,           sales-context,        sales.*",
         "stock.counted,         shop.events.stock,    default",
     })
-    void theMostSpecificRuleWins(String name, String topic, String rule) {
+    void mostSpecificRuleWins(String name, String topic, String rule) {
         Routes routes = compiled(
                 Default.CONTEXT,
                 new Rule("sales.*", "{context}-context"),
@@ -47,7 +47,7 @@ class RoutesTest {
     }
 
     @Test
-    void theOrderOfTheFileDoesNotMatterAndTheStarIsLast() {
+    void wildcardMatchesLastRegardlessOfRuleOrder() {
         Rule all = new Rule("*", "all");
         Rule prefix = new Rule("sales.*", "prefix");
         Rule name = new Rule("sales.order", "name");
@@ -60,22 +60,21 @@ class RoutesTest {
     }
 
     @Test
-    void withoutADefaultWhatNoRuleTakesHasNoRoute() {
+    void unmatchedEventHasNoRouteWithoutDefault() {
         assertThat(resolve(compiled(Default.NONE, new Rule("sales.*", "sales")), "stock.counted"))
                 .isEmpty();
     }
 
     @Test
-    void aNameCannotLeadIntoTailracesOwnTopics() {
+    void doesNotRouteToReservedTopics() {
         Routes routes = compiled(Default.NONE, new Rule("shop.*", "{name}"));
         assertThat(resolve(routes, "shop.commands")).isEmpty();
         assertThat(resolve(routes, "shop.raw.events")).isEmpty();
         assertThat(resolve(routes, "shop.orders")).map(Route::topic).contains("shop.orders");
     }
 
-    /** A rule's own policy holds for what it takes, also where it leads nowhere. */
     @Test
-    void aRuleThatLeadsNowhereHasItsPolicyAllTheSame() {
+    void ruleRetryPolicyAppliesEvenIfTopicIsReserved() {
         RetryPolicy once = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 1);
         Routes routes = compiled(Default.NONE, new Rule("shop.*", "{name}").with(once));
         assertThat(routes.retry(RowName.event("shop.commands").name().orElseThrow(), 1))
@@ -85,7 +84,7 @@ class RoutesTest {
     }
 
     @Test
-    void everyProblemIsToldAtOnce() {
+    void reportsAllProblemsTogether() {
         List<String> problems = new ArrayList<>();
         Routes.compile(
                 new RoutesConfig(

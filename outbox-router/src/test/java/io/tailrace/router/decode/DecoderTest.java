@@ -29,7 +29,7 @@ class DecoderTest {
             HeaderName.WAIT, "10",
             HeaderName.NOT_BEFORE, "0");
 
-    /** Whatever stands in whichever header, there is an answer; and the readers of what is decoded do not fail either. */
+    /** Neither the decoder nor the accessors of its result may throw for arbitrary header values. */
     @Property(tries = 2_000)
     void decodingNeverThrows(@ForAll long seed) {
         Random random = new Random(seed);
@@ -63,7 +63,7 @@ class DecoderTest {
         "DONE, TURN",
         "DEAD, TURN",
     })
-    void aKindWithoutWhatItNeedsIsMalformed(Kind kind, HeaderName missing) {
+    void missingRequiredHeaderIsMalformed(Kind kind, HeaderName missing) {
         assertThat(ANYTHING.decode(record(full(kind)))).isInstanceOf(Decoded.class);
         Decoding decoding = ANYTHING.decode(record(full(kind).without(missing)));
         assertThat(decoding).isInstanceOf(Malformed.class);
@@ -71,7 +71,7 @@ class DecoderTest {
     }
 
     @Test
-    void inARawTopicTheOffsetCompletesThePlaceAndElsewhereItIsWrittenDown() {
+    void offsetCompletesSeqOnlyInRawTopics() {
         RawRecord raw = record(full(Kind.EVENT).with(HeaderName.SEQ, "4"));
         assertThat(((Decoded) Decoder.ofRaw(Kind.EVENT).decode(raw)).seq()).isEqualTo(new Place(4, 42));
         RawRecord replay = record(full(Kind.REPLAY).with(HeaderName.SEQ, "4:8"));
@@ -81,7 +81,7 @@ class DecoderTest {
     }
 
     @Test
-    void theEnginesWordStandsInARawTopicAndOnlyThere() {
+    void reasonHeaderRejectsRecordOnlyInRawTopics() {
         RawRecord flagged = record(full(Kind.EVENT).with(HeaderName.REASON, "too-large"));
         Malformed malformed = (Malformed) Decoder.ofRaw(Kind.EVENT).decode(flagged);
         assertThat(malformed.reason()).isEqualTo(Reason.TOO_LARGE);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class DeadLettersTest {
 
     @Test
-    void theTrailIsWholeAndTheValueIsNeverNull() {
+    void hasAllFailureHeadersAndNonNullValue() {
         RawRecord record = new RawRecord(
                 "shop.raw.events", 3, 42, Bytes.utf8("k"), null, headers().build());
         Outgoing letter = compose(record, ErrorTrail.of(new IllegalStateException("broken")));
@@ -43,7 +43,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void headersAreReplacedAndStayWithinTheirBoundOverManyDeaths() {
+    void repeatedFailuresReplaceHeadersWithinSizeLimit() {
         String huge = "ü".repeat(50_000);
         Headers.Builder wild = headers();
         for (HeaderName name : HeaderName.values()) {
@@ -67,7 +67,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void errorsAreBoundedEachOnItsOwn() {
+    void truncatesMessageAndStackTraceSeparately() {
         RawRecord record = new RawRecord(
                 "t", 0, 1, Bytes.utf8("k"), Bytes.utf8("p"), headers().build());
         Headers headers = compose(record, new ErrorTrail("c", "m".repeat(5_000), "s".repeat(50_000)))
@@ -77,7 +77,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void theStackOfAnEarlierDeathIsNotTakenForThisOne() {
+    void dropsStackTraceOfEarlierFailure() {
         RawRecord record = new RawRecord(
                 "t",
                 0,
@@ -90,7 +90,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void theTrailStandsUnderTheNamesOfKafkaStreamsTooIfThatIsSwitchedOn() {
+    void addsKafkaStreamsErrorHeadersIfEnabled() {
         RawRecord record = new RawRecord(
                 "shop.raw.events",
                 3,
@@ -116,7 +116,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void whatDoesNotFitIsAClaimCheckAndAlwaysFits() {
+    void omitsPayloadThatDoesNotFit() {
         LetterForm form = new LetterForm(80 << 10, true);
         ErrorTrail error = new ErrorTrail("c".repeat(3_000), "m".repeat(5_000), "s".repeat(50_000));
         byte[] bytes = new byte[100 << 10];
@@ -135,7 +135,7 @@ class DeadLettersTest {
     }
 
     @Test
-    void howeverLargeItsHeadersAndItsIdItFits() {
+    void fitsDespiteOversizedHeadersAndId() {
         LetterForm form = new LetterForm(80 << 10, true);
         String huge = "ü".repeat(100_000);
         Headers.Builder wild = Headers.builder();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 class OutgoingTest {
 
-    /** The producer refuses a record by this very estimate, so ours must be the same, to the byte. */
+    /** The producer rejects records by this estimate, so the router's must match it exactly. */
     @Property(tries = 500)
     void theSizeIsCountedAsTheProducerCountsIt(@ForAll long seed) {
         Random random = new Random(seed);

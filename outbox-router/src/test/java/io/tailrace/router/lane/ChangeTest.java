@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A lane that changes whole or not at all, and a head that is silent. */
+/** Tests that lane updates are atomic, and that a head without a reply is dispatched again. */
 class ChangeTest {
 
     private static final LaneKey LANE = LaneKey.of("commands", "shop/shop", "k", "a");
@@ -36,7 +36,7 @@ class ChangeTest {
     }
 
     @Test
-    void whatIsThrownBeforeItIsWrittenLeavesTheLaneAsItWas() {
+    void exceptionBeforeWriteLeavesLaneUnchanged() {
         Lane lane = stores.get(LANE);
         Releaser thrower = (key, row) -> {
             if (row.place().equals(NEXT)) {
@@ -50,7 +50,7 @@ class ChangeTest {
     }
 
     @Test
-    void whatIsHeardAndNotSettledLeavesTheLaneAsItWas() {
+    void uncommittedChangeLeavesLaneUnchanged() {
         Lane lane = stores.get(LANE);
         assertThat(lanes.hear(LANE, LaneEvent.of(Kind.DONE, HEAD, 5, RECORD), NOW)
                         .heard())
@@ -58,9 +58,9 @@ class ChangeTest {
         assertIsAsItWas(lane);
     }
 
-    /** Whose answer was lost is asked for again, as often as it takes, but ever more rarely: executors may be down. */
+    /** The reply may be lost, so dispatches never stop. They back off because the executors may be down. */
     @Test
-    void aHeadThatIsNotAnsweredIsReleasedAgainEverMoreRarely() {
+    void redispatchesHeadWithBackoffUntilReplyArrives() {
         long now = LATER;
         wake(now);
         assertThat(released).hasSize(1);

@@ -20,8 +20,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * The router's own rows on a lane that may stop its key and may be too short, against the model of a list: arrivals, failures, dead
- * letters, outages, replays, skips, discards, ticks of any budget, crashes. A failing seed is printed and reproduces its world.
+ * Compares an event lane with a list model under random failures, overflows, outages, operator actions and crashes. The
+ * printed seed reproduces a failure.
  */
 class HaltPropertiesTest {
 
@@ -29,16 +29,15 @@ class HaltPropertiesTest {
     private static final RawRecord RECORD = new RawRecord("t", 0, 0, null, null, Headers.empty());
 
     /**
-     * Halt-key: rows come out in the order of their places, each once, without any exception for those that died: a dead row is
-     * replayed where it stands, skipped or discarded, or nobody passes it. What does not fit is refused, and stops the key like any
-     * other that is dead. Nobody is refused for an outage.
+     * With halt-key, rows are delivered once and in order. A dead row blocks later rows until it is replayed, skipped
+     * or discarded. A row that overflows the lane stops the key too, but an outage causes no overflow.
      */
     @Property(tries = 300)
     void nobodyEverPassesARowAtWhichItsKeyStops(@ForAll long seed) {
         new World(new Random(seed), true).run();
     }
 
-    /** Continue: the same with heads that are given up, at death and at overflow; over its limit a lane is for an outage only. */
+    /** With continue, failed heads become dead letters and leave the lane. Only an outage lets a lane exceed its limit. */
     @Property(tries = 300)
     void aKeyThatGoesOnLosesNoRowThatIsNeitherDeliveredNorDead(@ForAll long seed) {
         new World(new Random(seed), false).run();
@@ -46,7 +45,7 @@ class HaltPropertiesTest {
 
     private static final class World {
 
-        /** What has become of a row; the model of a lane is the rows that wait or are halted, in the order of their places. */
+        /** A row's state in the model. The lane must hold exactly the waiting and stopped rows. */
         private enum Fate {
             ON_THE_LANE,
             DELIVERED,
@@ -63,7 +62,7 @@ class HaltPropertiesTest {
         private TreeMap<Place, Fate> fates = new TreeMap<>();
         private List<Place> delivered = new ArrayList<>();
         private Set<Place> replayed = new HashSet<>();
-        /** Rows whose last attempt found their destination away. */
+        /** Rows whose last attempt found the destination unavailable. */
         private Set<Place> away = new HashSet<>();
 
         private long next;
@@ -120,10 +119,12 @@ class HaltPropertiesTest {
                     InMemory.take(lanes, LANE, outcome, now, this::release, budget());
                 }
             } else if (lanes.refuses(LANE, row, halts, now)) {
-                assertThat(halts).as("refused where its head is given up").isTrue();
-                assertThat(onTheLane()).as("refused although there is room").hasSizeGreaterThanOrEqualTo(limit);
+                assertThat(halts)
+                        .as("only a key that stops rejects incoming rows")
+                        .isTrue();
+                assertThat(onTheLane()).as("only a full lane rejects rows").hasSizeGreaterThanOrEqualTo(limit);
                 assertThat(away)
-                        .as("refused for an outage")
+                        .as("an outage rejects no incoming row")
                         .doesNotContain(onTheLane().get(0));
                 refuse(row.place());
             } else {
@@ -133,7 +134,7 @@ class HaltPropertiesTest {
             }
         }
 
-        /** An operator replays a dead letter, the halted head's or any other. */
+        /** Replays a random dead letter, which need not be the head. */
         private void replay() {
             List<Place> dead = fates.entrySet().stream()
                     .filter(each -> each.getValue() == Fate.HALTED
@@ -165,13 +166,13 @@ class HaltPropertiesTest {
             }
         }
 
-        /** Parked, and its key stops at it. */
+        /** Makes the row a dead letter that stops its key. */
         private void refuse(Place place) {
             fates.put(place, Fate.HALTED);
             InMemory.take(lanes, LANE, LaneEvent.of(Kind.HALTED, place, 0, RECORD), now, this::release, budget());
         }
 
-        /** An operator names any row at which the key stops, wherever it stands. */
+        /** Discards a random stopped row, anywhere on the lane. */
         private void discard() {
             List<Place> halted = onTheLane().stream()
                     .filter(place -> fates.get(place) == Fate.HALTED)
@@ -182,14 +183,14 @@ class HaltPropertiesTest {
             Place place = halted.get(random.nextInt(halted.size()));
             LaneRow row = lanes.row(LANE, place);
             if (row == null || row.state() != RowState.HALTED) {
-                throw new AssertionError("the key stops at " + place + ", but there is " + row);
+                throw new AssertionError("expected a stopped row at " + place + ", but found " + row);
             }
             fates.put(place, Fate.SKIPPED);
             int turn = row.standing().turn();
             InMemory.take(lanes, LANE, LaneEvent.of(Kind.SKIPPED, place, turn, RECORD), now, this::release, budget());
         }
 
-        /** An operator names any row; only a halted head moves. */
+        /** Skips the head, which has an effect only if it is stopped. */
         private void skip() {
             LaneRow head = lanes.head(LANE);
             if (head == null) {
@@ -217,12 +218,12 @@ class HaltPropertiesTest {
         private Optional<LaneEvent> release(LaneKey key, LaneRow row) {
             assertThat(row.standing().notBefore()).as("never early").isLessThanOrEqualTo(now);
             Place first = onTheLane().get(0);
-            assertThat(row.place()).as("the first of the lane is attempted").isEqualTo(first);
+            assertThat(row.place()).as("only the head is attempted").isEqualTo(first);
             if (row.standing().burial() == Reason.LANE_OVERFLOW) {
                 assertThat(halts || onTheLane().size() > limit)
-                        .as("given up although it fits")
+                        .as("only an oversized lane rejects its head")
                         .isTrue();
-                assertThat(away).as("given up for an outage").doesNotContain(row.place());
+                assertThat(away).as("an outage rejects no head").doesNotContain(row.place());
                 return Optional.of(dead(row));
             }
             return Optional.of(attempt(row));
@@ -265,9 +266,11 @@ class HaltPropertiesTest {
             assertThat(fates.put(place, Fate.DELIVERED)).as("delivered twice").isEqualTo(Fate.ON_THE_LANE);
             boolean isLate = replayed.contains(place);
             assertThat(isLate || delivered.isEmpty() || last().compareTo(place) < 0)
-                    .as("%s behind %s", place, delivered)
+                    .as("%s delivered after %s", place, delivered)
                     .isTrue();
-            assertThat(fates.headMap(place).values()).as("nobody passes").doesNotContain(Fate.HALTED, Fate.ON_THE_LANE);
+            assertThat(fates.headMap(place).values())
+                    .as("no earlier row is waiting or stopped")
+                    .doesNotContain(Fate.HALTED, Fate.ON_THE_LANE);
             if (!isLate) {
                 delivered.add(place);
             }
@@ -288,7 +291,7 @@ class HaltPropertiesTest {
                 Standing standing = head.standing();
                 boolean isOnItsWay = standing.notBefore() <= now || standing.burial() != null;
                 assertThat(isOnItsWay || away.contains(head.place()))
-                        .as("too long, and its head just waits")
+                        .as("the head of an oversized lane is due or waits for an outage")
                         .isTrue();
             }
         }
@@ -300,7 +303,7 @@ class HaltPropertiesTest {
                     .toList();
         }
 
-        /** Operators look after every halted head, and nothing fails any more. */
+        /** Ends all failures and skips stopped heads until the lane is empty. */
         private void settle() {
             isCalm = true;
             isDown = false;
@@ -310,7 +313,7 @@ class HaltPropertiesTest {
                 tick();
                 holds();
             }
-            assertThat(stores.isEmpty()).as("something is left").isTrue();
+            assertThat(stores.isEmpty()).as("stores are empty").isTrue();
             assertThat(fates.values()).doesNotContain(Fate.ON_THE_LANE, Fate.HALTED);
         }
 

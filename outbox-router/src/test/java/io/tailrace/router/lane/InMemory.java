@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The stores of lanes in memory, through the same bytes as on disk, and able to go back as a crash does. */
+/** In-memory lane stores and timers that use the real serialization and can roll back to simulate a crash. */
 final class InMemory implements Wakes {
 
-    /** Takes an event in and settles what it makes of its lane, as a flow does with nothing else to do. */
+    /** Applies an event to its lane and stores the change. */
     static Heard take(Lanes lanes, LaneKey key, LaneEvent event, long now, Releaser releaser, Budget budget) {
         Change change = lanes.hear(key, event, now);
         lanes.settle(change, releaser, budget);
@@ -52,7 +52,7 @@ final class InMemory implements Wakes {
     public void add(LaneKey key, long at) {
         keys.put(key.toString(), key);
         if (!wakes.computeIfAbsent(at, any -> new TreeSet<>()).add(key.toString())) {
-            throw new AssertionError("two wakes of " + key + " at " + at);
+            throw new AssertionError("duplicate timer of " + key + " at " + at);
         }
     }
 
@@ -60,14 +60,14 @@ final class InMemory implements Wakes {
     public void remove(LaneKey key, long at) {
         TreeSet<String> same = wakes.get(at);
         if (same == null || !same.remove(key.toString())) {
-            throw new AssertionError("no wake of " + key + " at " + at);
+            throw new AssertionError("no timer of " + key + " at " + at);
         }
         if (same.isEmpty()) {
             wakes.remove(at);
         }
     }
 
-    /** Takes the first wake that is due, as the agenda does. */
+    /** Removes the first due timer and returns its lane; null if none is due. */
     @Nullable
     LaneKey due(long now) {
         Map.Entry<Long, TreeSet<String>> first = wakes.firstEntry();
@@ -85,7 +85,7 @@ final class InMemory implements Wakes {
         return wakes.values().stream().mapToInt(TreeSet::size).sum();
     }
 
-    /** Rows that scans have looked at. */
+    /** The number of rows that scans have read. */
     int rowsRead() {
         return parked.scanned;
     }
@@ -94,7 +94,7 @@ final class InMemory implements Wakes {
         return lanes.entries.isEmpty() && parked.entries.isEmpty() && wakes.isEmpty();
     }
 
-    /** What a changelog would bring back now. */
+    /** Returns an action that restores the current contents, as a changelog would. */
     Runnable snapshot() {
         Runnable lanesThen = lanes.snapshot();
         Runnable parkedThen = parked.snapshot();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A lane that an outage makes longer than its limits. */
+/** Tests that a lane may exceed its limits during a destination outage. */
 class LaneOfAnOutageTest {
 
     private static final LaneKey LANE = LaneKey.of("events", "shop/shop", "k", "a");
@@ -24,9 +24,9 @@ class LaneOfAnOutageTest {
     private final InMemory stores = new InMemory();
     private final List<LaneRow> released = new ArrayList<>();
 
-    /** However long the outage is, and until all that it has held up is through. */
+    /** The limits stay suspended until the backlog has drained. */
     @Test
-    void aLaneWhoseHeadWaitsForADestinationHasNoLimit() {
+    void limitsDoNotApplyWhileHeadWaitsForDestination() {
         Lanes small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         boolean[] isDown = {true};
         Releaser inPlace = (key, row) -> {
@@ -58,7 +58,7 @@ class LaneOfAnOutageTest {
         small.wake(LANE, LATER, LATER, inPlace, new Budget(3, 1_000, () -> 0));
         LaneRow late = LaneRow.fresh(new Place(1, 20), RECORD);
         assertThat(small.refuses(LANE, late, true, LATER))
-                .as("seven are on their way")
+                .as("seven rows are still draining")
                 .isFalse();
         InMemory.take(small, LANE, LaneEvent.of(Kind.ARRIVED, late.place(), 0, RECORD), LATER, inPlace, plenty());
         assertThat(released).extracting(LaneRow::place).hasSize(11).isSorted();

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The lane rules against simple models, in worlds full of failures, duplicates, crashes and replays. */
+/** Compares the lane scheduler with simple models under random failures, duplicates, crashes and replays. */
 class LanePropertiesTest {
 
     private static final LaneKey LANE = LaneKey.of("x", "shop/shop", "k", "-");
@@ -26,9 +26,9 @@ class LanePropertiesTest {
     private static final RawRecord RECORD = new RawRecord("t", 0, 0, null, null, Headers.empty());
 
     /**
-     * A subscription: handlers fail, snooze, die, are requeued; every answer may be sent twice, and that to a release may be lost; the
-     * router crashes and begins again from its last commit; its clock is set back. After each step the lane has released exactly what the naive one has; in the end every row is done or
-     * dead, nothing is left over, and no row was released twice for one turn unless it said that it was early or said nothing.
+     * Handlers fail, replies are duplicated or lost, the router crashes and its clock moves backwards. After each step
+     * the lane must have dispatched the same rows as the reference model. Every row must end done or dead. A revision
+     * may be dispatched twice only after an early or missing reply.
      */
     @Property(tries = 300)
     void aSubscriptionsLaneReleasesWhatTheNaiveOneDoesAndLosesNothing(@ForAll long seed) {
@@ -36,8 +36,8 @@ class LanePropertiesTest {
     }
 
     /**
-     * The router's own rows: each attempt succeeds, fails or ends the row, at random. Rows come out in the order of their places, each
-     * once; every row comes out or is given up.
+     * Synchronous attempts have random outcomes. Every row must be delivered once and in order, or become a dead
+     * letter.
      */
     @Property(tries = 300)
     void theRoutersOwnRowsComeOutInOrderEachOnce(@ForAll long seed) {
@@ -102,7 +102,10 @@ class LanePropertiesTest {
         return new Budget(random.nextInt(4) == 0 ? 1 : 1_000, 1_000, () -> 0);
     }
 
-    /** An executor with its table, the two topics between it and the router, and the router's lane beside the naive one. */
+    /**
+     * Simulates an executor, its table, and the retry and redelivery topics around the real lane and the reference
+     * model.
+     */
     private static final class World {
 
         private static final class Row {
@@ -161,7 +164,7 @@ class LanePropertiesTest {
                     tick();
                 } else if (random.nextInt(5) == 0) {
                     lastCommit.run();
-                    // If the clock was set back since, the next router finds it behind.
+                    // The restarted router would detect a clock rollback since the commit.
                     lanes.wakeAll(any -> true, now);
                 } else if (random.nextInt(50) == 0) {
                     now -= random.nextInt(1_000_000);
@@ -175,7 +178,7 @@ class LanePropertiesTest {
             settle();
         }
 
-        /** No more failures: all that waits must come to its end. */
+        /** Stops crashes and lost replies, and runs until all rows have finished. */
         private void settle() {
             isLosing = false;
             for (int step = 0; step < 20_000; step++) {
@@ -192,14 +195,14 @@ class LanePropertiesTest {
                 now += step % 100 == 99 ? 3_600_000 : 50;
                 tick();
             }
-            assertThat(stores.isEmpty()).as("something is left on the lane").isTrue();
+            assertThat(stores.isEmpty()).as("stores are empty").isTrue();
             assertThat(naive.isEmpty()).isTrue();
             assertThat(table.values()).allMatch(row -> row.isDone || row.isDead);
             Set<Release> once = new HashSet<>();
             assertThat(redeliveryTopic).allMatch(release -> once.add(release) || allowedTwice.contains(release));
         }
 
-        /** A record of the source topic: the row meets the executor for the first time. */
+        /** Delivers a new row to the executor directly from the source topic. */
         private void direct(Place place) {
             Row row = new Row(place);
             table.put(place, row);
@@ -251,7 +254,7 @@ class LanePropertiesTest {
             }
         }
 
-        /** An executor takes a released row, under the row's fence. */
+        /** Runs the next dispatched row, fenced by its revision. */
         private void execute() {
             if (redelivered == committed) {
                 return;
@@ -259,12 +262,12 @@ class LanePropertiesTest {
             Release release = redeliveryTopic.get(redelivered++);
             Row row = table.get(release.place());
             if (row == null) {
-                throw new AssertionError("released a row that nobody wrote: " + release);
+                throw new AssertionError("dispatched an unknown row: " + release);
             }
             if (row.isDone) {
                 say(row, Kind.DONE, 0);
             } else if (row.turn > release.turn() || row.isDead) {
-                // Another worker settled this turn: its outcome is repeated.
+                // Another worker already handled this revision, so repeat its outcome.
                 retryTopic.add(new LaneEvent(row.lastWord, row.place, row.turn, row.notBefore, 0, 0, RECORD));
             } else if (random.nextInt(12) == 0) {
                 allowedTwice.add(release);
@@ -312,7 +315,7 @@ class LanePropertiesTest {
             return Optional.empty();
         }
 
-        /** The transaction ends: input offset, stores and what was released become one fact. Executors see only what is committed. */
+        /** Commits the input offset, the stores and the dispatches atomically. Executors see only committed dispatches. */
         private void commit() {
             Runnable storesThen = stores.snapshot();
             Runnable naiveThen = naive.snapshot();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Visits every cell of the table: what is written there, and what it does to a row. */
+/** Tests every transition of the lane state machine, and the lane rules for backoff, stopped rows and overflow. */
 class LaneTableTest {
 
     private static final LaneKey LANE = LaneKey.of("commands", "shop/shop", "k", "a");
@@ -59,10 +59,10 @@ class LaneTableTest {
 
     @ParameterizedTest
     @MethodSource("cells")
-    void eachCellDoesWhatTheTableSays(Kind kind, RowState from, Move expected) {
+    void appliesExpectedTransition(Kind kind, RowState from, Move expected) {
         assertThat(LaneTable.move(from, kind)).isEqualTo(expected);
         if (kind == Kind.OVERFLOWED || kind == Kind.DUE) {
-            return; // Not from outside: limits and times bring them about, and have tests of their own.
+            return; // Raised internally by limits and timers, which have their own tests.
         }
         put(from);
         int turn = kind == Kind.EARLY ? 5 : 6;
@@ -91,17 +91,17 @@ class LaneTableTest {
             case HURRY -> assertThat(state(row)).isEqualTo(RowState.RELEASED);
             case HALT -> assertThat(state(row)).isEqualTo(RowState.HALTED);
             case LEAVE -> assertThat(stores.isEmpty()).isTrue();
-            case BURY, RELEASE, REPEAT -> throw new AssertionError("only from inside");
+            case BURY, RELEASE, REPEAT -> throw new AssertionError("not reachable by an external event");
         }
     }
 
     @Test
-    void everyCellIsVisited() {
+    void coversEveryStateAndEvent() {
         assertThat(cells()).hasSize(Kind.values().length * RowState.values().length);
     }
 
     @Test
-    void aTurnThatIsOverIsNoNews() {
+    void ignoresStaleRevisions() {
         put(RowState.RELEASED);
         for (Kind kind : List.of(Kind.FAILED, Kind.BEHIND, Kind.REPLAYED, Kind.RETIMED, Kind.WOKEN)) {
             assertThat(take(new LaneEvent(kind, PLACE, 5, LATER, 0, 0, RECORD), NOW))
@@ -118,7 +118,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aHeadThatMeetsSomebodyBacksOffEverMoreSlowly() {
+    void blockedHeadBacksOffExponentially() {
         put(RowState.RELEASED);
         long now = NOW;
         long wait = Lanes.YIELD_MILLIS;
@@ -132,9 +132,9 @@ class LaneTableTest {
         assertThat(released).hasSize(15);
     }
 
-    /** A head that is done in its table, heard of too late, holds nobody for the hour that it was to wait. */
+    /** A late reply can queue a row that is already done. That row must not block its key for the whole delay. */
     @Test
-    void aHeadThatIsNotTheOneThatWasMetIsAskedAtOnce() {
+    void dispatchesHeadImmediatelyIfAnotherRowIsReportedAsBlocker() {
         take(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, named("done")), NOW);
         take(new LaneEvent(Kind.FAILED, new Place(1, 11), 1, LATER, 1, 0, named("waiting")), NOW);
         take(LaneEvent.of(Kind.BEHIND, new Place(1, 12), 1, behind("c", "done")), NOW);
@@ -151,7 +151,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aHeadThatWaitsRightlyAndWasAskedGoesOnWaiting() {
+    void recheckedHeadWaitsAgainAfterEarlyReply() {
         take(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, named("a")), NOW);
         take(LaneEvent.of(Kind.BEHIND, new Place(1, 11), 1, behind("b", "another")), NOW);
         take(new LaneEvent(Kind.EARLY, PLACE, 5, LATER, 1, 0, named("a")), NOW);
@@ -162,7 +162,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aHeadThatBacksOffKeepsItsPace() {
+    void headInBackoffIsNotRechecked() {
         put(RowState.RELEASED);
         take(LaneEvent.of(Kind.BEHIND, PLACE, 6, behind("a", "on its way")), NOW);
         take(LaneEvent.of(Kind.BEHIND, new Place(1, 11), 1, behind("b", "on its way")), NOW);
@@ -170,7 +170,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aLaneOverItsLimitGivesUpTheHeadThatNobodyHolds() {
+    void overflowRejectsHeadUnlessInFlight() {
         Lanes small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
         put(RowState.WAITING);
         Place next = new Place(1, 11);
@@ -179,14 +179,14 @@ class LaneTableTest {
         assertThat(released.get(0).place()).isEqualTo(PLACE);
         assertThat(released.get(0).standing().burial()).isEqualTo(Reason.LANE_OVERFLOW);
 
-        // It is out now: what an executor holds is not taken from it.
+        // The head is now in flight, so it is not rejected again.
         InMemory.take(
                 small, LANE, LaneEvent.of(Kind.ARRIVED, new Place(1, 12), 0, RECORD), NOW, this::release, budget());
         assertThat(released).hasSize(1);
     }
 
     @Test
-    void whatWaitsInTheMiddleStopsTheWindow() {
+    void waitingRowClosesDispatchWindow() {
         put(RowState.RELEASED);
         for (int offset = 11; offset < 15; offset++) {
             take(LaneEvent.of(Kind.BEHIND, new Place(1, offset), 1, RECORD), NOW);
@@ -202,9 +202,8 @@ class LaneTableTest {
         assertThat(places()).containsExactly(10L, 11L, 12L, 13L, 14L);
     }
 
-    /** Halt-key: whatever comes or is done before it, nobody passes a halted row until it is skipped or tried anew. */
     @Test
-    void nobodyPassesARowAtWhichTheKeyStops() {
+    void stoppedRowBlocksLaterRowsUntilSkipped() {
         put(RowState.HALTED);
         Place next = new Place(1, 11);
         take(LaneEvent.of(Kind.ARRIVED, next, 0, RECORD), NOW);
@@ -212,18 +211,18 @@ class LaneTableTest {
         take(LaneEvent.of(Kind.REVIVED, older, 0, RECORD), NOW);
         assertThat(places()).containsExactly(9L);
         take(LaneEvent.of(Kind.DONE, older, 0, RECORD), NOW);
-        assertThat(places()).as("the window that opened ends at the halted row").containsExactly(9L);
+        assertThat(places()).as("the open window ends at the stopped row").containsExactly(9L);
         wakeAll(LATER);
         assertThat(places()).containsExactly(9L);
 
         take(LaneEvent.of(Kind.SKIPPED, next, 0, RECORD), NOW);
-        assertThat(places()).as("only a halted row is skipped").containsExactly(9L);
+        assertThat(places()).as("only a stopped row can be skipped").containsExactly(9L);
         take(LaneEvent.of(Kind.SKIPPED, PLACE, 0, RECORD), NOW);
         assertThat(places()).containsExactly(9L, 11L);
     }
 
     @Test
-    void aHaltedRowThatIsTriedAnewHeadsItsLaneAgain() {
+    void replayedStoppedRowIsDispatchedFirst() {
         put(RowState.HALTED);
         take(LaneEvent.of(Kind.ARRIVED, new Place(1, 11), 0, RECORD), NOW);
         take(LaneEvent.of(Kind.REVIVED, PLACE, 0, RECORD), NOW);
@@ -233,7 +232,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aLaneThatKeepsItsHeadRefusesWhatWouldMakeItTooLong() {
+    void fullLaneRejectsIncomingRowIfHeadCannotBeEvicted() {
         Lanes small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         put(RowState.WAITING);
         LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
@@ -243,19 +242,19 @@ class LaneTableTest {
         LaneRow third = LaneRow.fresh(new Place(1, 12), RECORD);
         assertThat(small.refuses(LANE, third, true, NOW)).isTrue();
         assertThat(small.refuses(LANE, third, false, NOW))
-                .as("its head is given up")
+                .as("the head is rejected instead")
                 .isFalse();
         assertThat(small.refuses(LANE, second, true, NOW))
-                .as("it is there already")
+                .as("the row is already on the lane")
                 .isFalse();
         InMemory.take(small, LANE, LaneEvent.of(Kind.HALTED, PLACE, 5, RECORD), NOW, this::release, budget());
         assertThat(small.refuses(LANE, third, false, NOW))
-                .as("its head was given up, and stays")
+                .as("a stopped head cannot be evicted")
                 .isTrue();
     }
 
     @Test
-    void oneLargeRowCostsAsManyHeadsAsItTakes() {
+    void largeRowEvictsHeadsUntilLaneFits() {
         Lanes small = stores.lanes(new LaneLimits(100, 1_000, 10));
         List<Long> givenUp = new ArrayList<>();
         Releaser inPlace = (key, row) -> {
@@ -276,7 +275,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aHeadThatMeetsAStrangerTwiceSaysSo() {
+    void reportsHeadBlockedTwiceByUnknownRow() {
         put(RowState.RELEASED);
         assertThat(take(LaneEvent.of(Kind.BEHIND, PLACE, 6, behind("a", "lost")), NOW))
                 .isEqualTo(Heard.CHANGED);
@@ -286,7 +285,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aLaneThatNobodyServesIsLookedAtAgainLater() {
+    void postponedTimerFiresLater() {
         put(RowState.WAITING);
         assertThat(stores.due(LATER)).isEqualTo(LANE);
         lanes.postpone(LANE, LATER, LATER + 1);
@@ -296,7 +295,7 @@ class LaneTableTest {
     }
 
     @Test
-    void aHotKeyIsDrainedWithoutReadingItsLaneAgainAndAgain() {
+    void drainsLongLaneWithLinearReads() {
         int rows = 10_000;
         Lanes wide = stores.lanes(new LaneLimits(100_000, 1 << 30, 1_000));
         InMemory.take(
@@ -322,7 +321,7 @@ class LaneTableTest {
         }
         assertThat(released).hasSize(rows);
         assertThat(stores.isEmpty()).isTrue();
-        // Once to be released and once to become the head.
+        // Each row is read once for its dispatch and once when it becomes the head.
         assertThat(stores.rowsRead()).isLessThanOrEqualTo(3 * rows);
     }
 
@@ -334,7 +333,7 @@ class LaneTableTest {
                 Arguments.of(kind, RowState.HALTED, halted));
     }
 
-    /** A row of turn 5 in that state. */
+    /** Stores a row at revision 5 in the given state. */
     private void put(RowState state) {
         if (state != RowState.ABSENT) {
             take(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, RECORD), NOW - 1);

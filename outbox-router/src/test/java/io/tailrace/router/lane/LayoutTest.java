@@ -18,7 +18,10 @@ import io.tailrace.router.state.Notes;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** The layouts, byte by byte: stores of a running system hold them. A change here needs a new version beside the old one. */
+/**
+ * Pins the byte formats of the router's state stores. Running systems hold these bytes, so a change needs a new format
+ * version beside the old one.
+ */
 class LayoutTest {
 
     private static final LaneKey KEY = LaneKey.of("commands", "shop/db", "k", "-");
@@ -50,9 +53,9 @@ class LayoutTest {
         assertThat(LaneCodec.row(LaneCodec.row(untouched))).isEqualTo(untouched);
     }
 
-    /** What came later stands behind all that a release before reads. */
+    /** Newer fields follow all fields that an older release reads. */
     @Test
-    void aRowThatFailed() {
+    void encodesFailedRowWithAppendedFields() {
         RawRecord record = new RawRecord("t", 1, 2, null, null, Headers.empty());
         Standing standing = new Standing(RowState.WAITING, 4, 5, 6, 7, null, 300, true);
         LaneRow row = new LaneRow(new Place(0, 9), standing, record);
@@ -65,7 +68,7 @@ class LayoutTest {
     }
 
     @Test
-    void aKeyAndTheRowsUnderIt() {
+    void encodesLaneAndRowKeys() {
         golden(KEY.bytes(), "01" + "08636f6d6d616e6473" + "0773686f702f6462" + "016b");
         golden(
                 KEY.rowKey(new Place(1, 2)),
@@ -77,13 +80,13 @@ class LayoutTest {
     }
 
     @Test
-    void whatANewerReleaseWroteOrWhatIsTornIsSaidSo() {
+    void rejectsNewerFormatAndTruncatedValue() {
         assertThatThrownBy(() -> LaneCodec.lane(Bytes.of(new byte[] {2, 0}))).hasMessageContaining("newer release");
         assertThatThrownBy(() -> LaneCodec.row(Bytes.of(new byte[] {1, 9, 2}))).hasMessageContaining("torn");
     }
 
     @Test
-    void constantsThatAreStoredByPositionKeepTheirOrder() {
+    void storedEnumOrdinalsAreStable() {
         assertThat(LaneKey.Sort.values()).startsWith(LaneKey.Sort.KEYED, LaneKey.Sort.ROW, LaneKey.Sort.DESTINATION);
         assertThat(Notes.Section.values())
                 .startsWith(

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A lane as one would write it without care for speed: no cursor, no counters, the rules looked up among all rows each time. */
+/**
+ * A simple reference model of a lane for property tests. It scans all rows each time instead of keeping cursors and
+ * counters.
+ */
 final class NaiveLane {
 
     private static final class Row {
@@ -18,7 +21,7 @@ final class NaiveLane {
         long overdueAt;
         long since;
 
-        /** Nobody waits longer than he was to, whatever the clock does meanwhile. */
+        /** A clock rollback also ends the wait. */
         boolean isOver(long instant, long now) {
             return instant <= now || now < since - 10_000;
         }
@@ -43,7 +46,7 @@ final class NaiveLane {
         return rows.isEmpty();
     }
 
-    /** Takes an event and tells which rows are released, in order. */
+    /** Applies an event and returns the places of the dispatched rows, in order. */
     List<Place> take(LaneEvent event, long now) {
         present = now;
         Row row = rows.get(event.place());
@@ -77,11 +80,11 @@ final class NaiveLane {
                 isOpen = false;
                 return release(now);
             }
-            default -> throw new IllegalArgumentException("not played: " + event.kind());
+            default -> throw new IllegalArgumentException("unsupported event: " + event.kind());
         }
     }
 
-    /** What is due by now is released. */
+    /** Dispatches the due rows and returns their places. */
     List<Place> release(long now) {
         List<Place> released = new ArrayList<>();
         for (Map.Entry<Place, Row> each : rows.entrySet()) {
@@ -123,7 +126,7 @@ final class NaiveLane {
         row.since = present;
     }
 
-    /** What it is now, to come back to after a crash. */
+    /** Returns an action that restores the current state. */
     Runnable snapshot() {
         TreeMap<Place, Row> then = new TreeMap<>();
         rows.forEach((place, row) -> {

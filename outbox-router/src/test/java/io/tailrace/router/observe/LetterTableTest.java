@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 class LetterTableTest {
 
     @Test
-    void itHoldsWhatAMapWouldHold() {
+    void behavesLikeHashMap() {
         long seed = System.nanoTime();
         Random random = new Random(seed);
         LetterTable table = new LetterTable();
         Map<Long, Long> map = new HashMap<>();
         int differences = 0;
         for (int i = 0; i < 100_000; i++) {
-            // Few values of the low bits, so that slots are shared and chains grow around the end.
+            // Few distinct low bits, so that slots collide and probe sequences wrap around.
             long id = random.nextInt(500) * 0x1_0000_0001L * 31 + random.nextInt(20);
             // Grows for a while, then shrinks.
             boolean add = random.nextInt(100) < (i / 25_000 % 2 == 0 ? 70 : 30);
@@ -41,9 +41,9 @@ class LetterTableTest {
         assertThat(differences).as("seed %d", seed).isZero();
     }
 
-    /** All routers count all dead letters, and each has its rows to route in the same heap. */
+    /** Every router counts all dead letters, in the heap that it also needs for routing. */
     @Test
-    void halfAMillionDeadLettersTakeFewMegabytes() {
+    void halfMillionDeadLettersUseUnder32Megabytes() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         MutableClock clock = MutableClock.at(Instant.parse("2026-01-01T00:00:00Z"));
         LiveLetters letters = new LiveLetters(registry, clock, "events");

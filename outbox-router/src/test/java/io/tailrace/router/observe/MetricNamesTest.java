@@ -13,7 +13,7 @@ import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The router's metrics and the table in the reference, name by name. */
+/** Checks the router's metrics against the reference page, and tests the dead letter and backlog gauges. */
 class MetricNamesTest {
 
     private static final String NAMES = "tailrace_(?:router|dead|pending|oldest)_[a-z_]+";
@@ -22,7 +22,7 @@ class MetricNamesTest {
     private final MutableClock clock = MutableClock.at(Instant.parse("2026-01-01T00:00:00Z"));
 
     @Test
-    void theReferenceListsEveryMetric() throws Exception {
+    void referenceListsEveryMetric() throws Exception {
         var router = new RouterMetrics(registry, clock);
         var letters = new LiveLetters(registry, clock, "events");
         var pending = new PendingRows(registry, clock, Map.of("shop/shop", "shop"));
@@ -37,7 +37,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void theLiveSetIsCountedByReasonAndTheOldestIsKnown() {
+    void reportsDeadLettersByReasonAndOldestAge() {
         LiveLetters letters = new LiveLetters(registry, clock, "events");
         assertThat(gauge("tailrace.dead.letters", "reason", "no-route")).isNaN();
         letters.known();
@@ -51,7 +51,7 @@ class MetricNamesTest {
         assertThat(gauge("tailrace.dead.letters", "reason", "no-route")).isEqualTo(2);
         assertThat(gauge("tailrace.oldest.dead.letter.age", "x", "events")).isEqualTo(20);
 
-        // It died again, of something else.
+        // The same row fails again for another reason.
         letters.parked(Bytes.utf8("a"), Reason.TOO_LARGE, clock.millis());
         assertThat(gauge("tailrace.dead.letters", "reason", "no-route")).isEqualTo(1);
         assertThat(gauge("tailrace.dead.letters", "reason", "too-large")).isEqualTo(1);
@@ -65,7 +65,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void whatWaitsGrowsOlderAlsoWhileNobodyCanLook() {
+    void backlogKeepsAgeingWhileMeasurementsFail() {
         PendingRows pending = new PendingRows(registry, clock, Map.of("shop/shop", "shop", "shop/books", "books"));
         assertThat(gauge("tailrace.pending.rows", "source", "shop")).isNaN();
         pending.saw(Map.of("shop/shop", new PendingRows.Backlog(3, clock.millis())));

@@ -25,7 +25,7 @@ class AgendaTest {
 
     private static final RawRecord RECORD = new RawRecord("t", 0, 0, Bytes.utf8("k"), null, Headers.empty());
 
-    /** Adds, while firing too, removals, ticks and restarts at random: everything fires once, in order, never early, never late. */
+    /** Runs random additions (also during firing), removals, ticks and restarts. */
     @Property(tries = 300)
     void everythingFiresOnceInOrderAndNeverEarly(@ForAll long seed) {
         Random random = new Random(seed);
@@ -95,9 +95,9 @@ class AgendaTest {
         assertThat(counted[0]).isZero();
     }
 
-    /** A release before this one kept commands that are never due, and fired others without a word. */
+    /** An older release stored commands that are never due, and fired others without deleting their pointers. */
     @Test
-    void whatAReleaseBeforeHasLeftIsRemovedWhenTheTaskIsOpened() {
+    void removesLeftoversOfOlderReleaseOnStart() {
         MemoryStore store = new MemoryStore();
         new Agenda(store, new MemoryStore(), count -> {}).add(command(Agenda.NOTHING_DUE, 1, "never"));
         new Agenda(new MemoryStore(), notes, count -> {}).add(command(10, 2, "fired"));
@@ -109,7 +109,7 @@ class AgendaTest {
     }
 
     @Test
-    void noScanBeginsBeforeWhatWasFiredAlready() {
+    void scansStartAfterFiredEntries() {
         MemoryStore store = new MemoryStore();
         Agenda agenda = new Agenda(store, notes, count -> {});
         for (int i = 0; i < 1_000; i++) {
@@ -120,7 +120,7 @@ class AgendaTest {
         while (agenda.isDue(5)) {
             List<Due> fired = new ArrayList<>();
             agenda.fire(5, new Budget(100, 1_000, () -> 0), fired::add);
-            // A store that still held the deleted ones as tombstones would walk over none of them.
+            // A real store would therefore scan no tombstones.
             byte[] bound = lastFired.array();
             assertThat(store.scans).allMatch(from -> Arrays.compareUnsigned(from.array(), bound) >= 0);
             store.scans.clear();
@@ -131,7 +131,7 @@ class AgendaTest {
     }
 
     @Test
-    void whatIsAddedWhileFiringIsNotPassedOver() {
+    void firesEarlierEntryAddedDuringFiring() {
         MemoryStore store = new MemoryStore();
         Agenda agenda = new Agenda(store, notes, count -> {});
         LaneKey lane = LaneKey.of("x", "s", "k", "-");
@@ -149,7 +149,7 @@ class AgendaTest {
     }
 
     @Test
-    void whatIsAddedBetweenTwoThatWereReadFiresBetweenThem() {
+    void firesEntryAddedWithinCurrentBatchInOrder() {
         Agenda agenda = new Agenda(new MemoryStore(), notes, count -> {});
         agenda.add(command(10, 1, "first"));
         agenda.add(command(20, 2, "last"));

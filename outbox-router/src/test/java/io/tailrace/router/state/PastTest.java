@@ -8,7 +8,7 @@ import io.tailrace.router.lane.MemoryStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is remembered of what has gone, also by the next router that opens the store. */
+/** Tests the stored history of finished rows and of keys with dead letters, also across restarts. */
 class PastTest {
 
     private static final LaneKey KEY = LaneKey.of("events", "shop/shop", "k", "-");
@@ -16,20 +16,20 @@ class PastTest {
     private final MemoryStore store = new MemoryStore();
 
     @Test
-    void anEchoOfARowThatIsDoneIsKnownAfterARestart() {
+    void finishedRevisionSurvivesRestart() {
         new Finished(store).add("commands", "shop/shop", "a", 3);
         Finished reopened = new Finished(store);
         assertThat(reopened.isOver("commands", "shop/shop", "a", 3)).isTrue();
         assertThat(reopened.isOver("commands", "shop/shop", "a", 2)).isTrue();
         assertThat(reopened.isOver("commands", "shop/shop", "a", 4))
-                .as("it was requeued")
+                .as("a replay has a newer revision")
                 .isFalse();
         assertThat(reopened.isOver("commands", "shop/books", "a", 3)).isFalse();
         assertThat(reopened.isOver("billing", "shop/shop", "a", 3)).isFalse();
     }
 
     @Test
-    void whatWasLetGoIsKnownAfterARestartAndIsNotOver() {
+    void resumeSurvivesRestartAndDoesNotFinishRow() {
         new Finished(store).letGo("billing", "shop/shop", "a", 3);
         Finished reopened = new Finished(store);
         assertThat(reopened.wasLetGo("billing", "shop/shop", "a", 3)).isTrue();
@@ -38,11 +38,11 @@ class PastTest {
     }
 
     @Test
-    void theOldestAreForgottenAndTheStoreDoesNotGrow() {
+    void ringEvictsOldestEntries() {
         Finished finished = new Finished(store);
         for (int row = 0; row < 3 * Finished.SLOTS + 7; row++) {
             finished.add("commands", "shop/shop", "r" + row, 1);
-            // The slot that it leaves for a newer one must not take it away when it is used again.
+            // Reusing a row's old slot must not evict its newer entry.
             if (row % 5 == 0) {
                 finished.add("commands", "shop/shop", "hot", row);
             }
@@ -62,7 +62,7 @@ class PastTest {
     }
 
     @Test
-    void aRowIsLateIfANewerOneWasDeliveredSinceItDied() {
+    void replayIsLateIfNewerRowWasDelivered() {
         Passed passed = new Passed(store);
         passed.delivered(KEY, at(1));
         passed.died(KEY, at(5), false);
@@ -77,7 +77,7 @@ class PastTest {
     }
 
     @Test
-    void whatPassesTheLastDeadLetterIsWrittenOnce() {
+    void storesOnlyFirstDeliveryAfterDeadLetter() {
         Passed passed = new Passed(store);
         passed.delivered(KEY, at(1));
         assertThat(store.writes()).as("a key without dead letters").isZero();
@@ -89,7 +89,7 @@ class PastTest {
     }
 
     @Test
-    void theNoteGoesWithTheLastDeadLetterThatIsRedeemed() {
+    void deletesEntryWithLastDeadLetter() {
         Passed passed = new Passed(store);
         passed.died(KEY, at(5), false);
         passed.died(KEY, at(6), false);
@@ -98,7 +98,9 @@ class PastTest {
         assertThat(passed.isLate(KEY, at(6))).isFalse();
         passed.redeemed(KEY);
         assertThat(store.values()).isEmpty();
-        assertThat(passed.isLate(KEY, at(6))).as("nobody knows any more").isTrue();
+        assertThat(passed.isLate(KEY, at(6)))
+                .as("an unknown history counts as late")
+                .isTrue();
     }
 
     private static Place at(long offset) {
