@@ -182,7 +182,7 @@ class RowsOfEveryKindTest {
                 .orElseThrow();
         assertThat(again.reason()).isEqualTo("too-large");
         assertThat(again.payload()).isEqualTo(DeadLetter.Payload.INLINE);
-        assertThat(again.errorMessage()).contains(pipeline.destination("big") + " takes 65536 bytes");
+        assertThat(again.errorMessage()).contains(pipeline.destination("big") + " accepts at most 65536 bytes");
         set(pipeline.destination("big"), "max.message.bytes", Integer.toString(1 << 20));
         await("the router has noticed the new limit")
                 .atMost(PATIENCE)
