@@ -15,16 +15,18 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * Verifies Tailrace's own topics and accepts added partitions, which {@link KeyPartitions} keeps empty. A lowered {@code topics.partitions}
- * looks the same but would move keys, so the router stores the count in the operations topic. Stateless.
+ * Checks at startup that the partition counts of Tailrace's own topics still map each key to the same partition.
  *
- * @param admin the caller's
+ * <p>Added partitions are accepted, because {@link KeyPartitions} keeps them empty. A lowered {@code topics.partitions}
+ * looks the same but would move keys, so the router stores the original count in the operations topic. Stateless.
+ *
+ * @param admin closed by the caller
  */
 public record AddedPartitions(Admin admin, TailraceConfig config) {
 
     private static final String COUNT = "partition-count";
 
-    /** As {@link TopicKeeper#ensure(Collection, Collection)}. */
+    /** Calls {@link TopicKeeper#ensure(Collection, Collection)}, accepting added partitions if they are empty. */
     public void ensure(TopicKeeper keeper, List<TopicSpec> specs, List<TopicSpec> madeByOthers) {
         List<TopicSpec> keyed = Stream.concat(specs.stream(), madeByOthers.stream())
                 .filter(spec -> !spec.mayGrow())
@@ -47,7 +49,7 @@ public record AddedPartitions(Admin admin, TailraceConfig config) {
                 madeByOthers.stream().map(TopicSpec::growable).toList());
     }
 
-    /** Stores the count. The router calls this after it has verified its topics. */
+    /** Stores the configured partition count. The router calls this after it has verified its topics. */
     public void storeCount() {
         int count = config.topics().partitions();
         if (!storedCount(config).equals(Optional.of(count))) {
@@ -63,7 +65,10 @@ public record AddedPartitions(Admin admin, TailraceConfig config) {
         }
     }
 
-    /** Release 0.1.0 stored no count; the smallest topic stands for it. Empty for an engine with the least rights. */
+    /**
+     * Returns the stored count or, because release 0.1.0 stored none, the count of the smallest topic. Empty if the
+     * user may not read the topics, as with an engine that has minimal rights.
+     */
     private Optional<Integer> originalCount(int smallest) {
         List<String> commands = List.of(config.topicNames().commands());
         try {

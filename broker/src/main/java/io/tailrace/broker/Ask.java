@@ -25,18 +25,18 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** Blocking calls to Kafka that throw the unwrapped {@link KafkaException}. */
+/** Blocking wrappers for Kafka admin calls, which throw the unwrapped {@link KafkaException}. */
 public final class Ask {
 
-    /** The clients have timeouts of their own; this one guards against a client that forgets. */
+    /** A fallback in case a client's own timeout does not fire. */
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private Ask() {}
 
     /**
-     * The answer.
+     * Waits for the result of a Kafka call.
      *
-     * @throws KafkaException what the broker, or the way to it, says instead
+     * @throws KafkaException if the call fails, times out or is interrupted
      */
     public static <T> T await(Future<T> answer) {
         try {
@@ -50,7 +50,7 @@ public final class Ask {
         }
     }
 
-    /** Describes those of the topics that exist. */
+    /** Describes the given topics, omitting those that do not exist. */
     public static Map<String, TopicDescription> existing(Admin admin, Collection<String> topics) {
         Map<String, TopicDescription> found = new HashMap<>();
         admin.describeTopics(Set.copyOf(topics))
@@ -59,7 +59,7 @@ public final class Ask {
         return found;
     }
 
-    /** A numeric setting of a topic; empty if the topic is missing or the cluster does not report the setting. */
+    /** Returns a numeric topic setting; empty if the topic is missing or the cluster does not report the setting. */
     public static Optional<Long> setting(Admin admin, String topic, String name) {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         return unlessMissing(admin.describeConfigs(List.of(resource)).all())
@@ -69,7 +69,7 @@ public final class Ask {
                 .map(Long::valueOf);
     }
 
-    /** All partitions of topics that must exist. */
+    /** Lists all partitions of the topics. Fails if a topic is missing. */
     public static List<TopicPartition> partitions(Admin admin, Collection<String> topics) {
         List<TopicPartition> all = new ArrayList<>();
         for (TopicDescription topic :
@@ -89,7 +89,6 @@ public final class Ask {
         return offsets;
     }
 
-    /** The committed offsets of a group. */
     public static Map<TopicPartition, OffsetAndMetadata> committed(Admin admin, String group) {
         return committed(admin, group, new ListConsumerGroupOffsetsOptions());
     }

@@ -14,19 +14,24 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes {@link OffsetCheckpoint}s: periodically for all groups, and for a part's own groups when it stops. Thread-safe. */
+/**
+ * Copies consumer group offsets to the operations topic, periodically and at shutdown, so that they survive expiry.
+ * Thread-safe.
+ *
+ * @see OffsetCheckpoint
+ */
 public final class CheckpointWriter implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointWriter.class);
 
-    /** Every start reads the checkpoints that compaction has not removed yet, so they are rare. */
+    /** Long, because every start must read all checkpoints that compaction has not removed yet. */
     static final Duration INTERVAL = Duration.ofMinutes(10);
 
     private static final long STOP_TIMEOUT_MS = 5_000;
 
     private final PeriodicTask task;
 
-    /** Starts the task. It also reports records in added partitions, which no group reads. */
+    /** Starts the periodic task for all groups. The task also logs records in added partitions, which no group reads. */
     public CheckpointWriter(TailraceConfig config) {
         List<OffsetCheckpoint> groups = new ArrayList<>(ofExecutors(config));
         groups.add(new OffsetCheckpoint(config, config.namespace().routerApplicationId()));
@@ -45,7 +50,7 @@ public final class CheckpointWriter implements AutoCloseable {
         });
     }
 
-    /** The groups for commands, subscriptions and scrubbing of each source. */
+    /** Returns the checkpoints of the command, subscription and scrub groups of each source. */
     public static List<OffsetCheckpoint> ofExecutors(TailraceConfig config) {
         List<String> groups = new ArrayList<>();
         for (SourceConfig source : config.sources()) {
@@ -59,13 +64,13 @@ public final class CheckpointWriter implements AutoCloseable {
         return groups.stream().map(group -> new OffsetCheckpoint(config, group)).toList();
     }
 
-    /** Saves the groups after this process's members have stopped. Takes 5 s at most. */
+    /** Saves the checkpoints after this process's consumers have stopped. Blocks for at most 5 s. */
     public static void afterStop(TailraceConfig config, List<OffsetCheckpoint> groups) {
         Thread writer = Daemons.start("tailrace-offset-checkpoints", () -> {
             try {
                 save(config, groups);
             } catch (KafkaException | StartRefused failed) {
-                LOG.info("Offsets are not copied, the previous checkpoint stays: {}", failed.toString());
+                LOG.info("Failed to save the offset checkpoint; the previous one is kept: {}", failed.toString());
             }
         });
 
@@ -84,7 +89,7 @@ public final class CheckpointWriter implements AutoCloseable {
                 try {
                     group.save(admin);
                 } catch (AuthorizationException denied) {
-                    LOG.debug("No right to checkpoint group {}", group.group(), denied);
+                    LOG.debug("Not authorized to checkpoint group {}", group.group(), denied);
                 }
             }
         } finally {

@@ -9,12 +9,15 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Settings of Kafka clients that keep the promises; whatever a user's properties say, these hold. */
+/** Builds the base settings of Kafka clients. Settings that the delivery guarantees need override the user's properties. */
 public final class ClientSettings {
 
     private ClientSettings() {}
 
-    /** Bytes in, bytes out, only what was committed, and never an offset that nobody chose. */
+    /**
+     * Returns settings for a {@code read_committed} byte consumer that neither commits nor resets offsets
+     * automatically.
+     */
     public static Map<String, Object> consumer(KafkaConfig kafka) {
         Map<String, Object> settings = common(kafka);
         settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
@@ -26,7 +29,10 @@ public final class ClientSettings {
         return settings;
     }
 
-    /** Idempotent, acknowledged by all; the caller adds a {@code transactional.id} where there is one. */
+    /**
+     * Returns settings for an idempotent byte producer with {@code acks=all}. The caller adds any {@code
+     * transactional.id}.
+     */
     public static Map<String, Object> producer(KafkaConfig kafka) {
         Map<String, Object> settings = common(kafka);
         settings.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
@@ -36,7 +42,6 @@ public final class ClientSettings {
         return settings;
     }
 
-    /** For topics and groups. */
     public static Map<String, Object> admin(KafkaConfig kafka) {
         return common(kafka);
     }

@@ -20,7 +20,10 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Makes every Kafka client of the product. Settings start from {@link ClientSettings}; the caller adds its own and closes the client. */
+/**
+ * Factory for all of Tailrace's Kafka producers, consumers and admin clients. Callers base their settings on {@link
+ * ClientSettings} and close the client.
+ */
 public final class Clients {
 
     /** After a refused login an admin client fails every call until its metadata expire. */
@@ -28,12 +31,10 @@ public final class Clients {
 
     private Clients() {}
 
-    /** An admin client with no settings of the caller's. */
     public static Admin admin(KafkaConfig kafka) {
         return admin(ClientSettings.admin(kafka));
     }
 
-    /** An admin client with settings that started from {@link ClientSettings#admin}. */
     public static Admin admin(Map<String, Object> settings) {
         Map<String, Object> own = new HashMap<>(settings);
         if (!SecurityCheck.protocol(settings).equals("PLAINTEXT")) {
@@ -42,7 +43,10 @@ public final class Clients {
         return make(own, Admin::create);
     }
 
-    /** An admin client for Kafka Streams. It creates changelogs without the settings that the cluster refuses, and hides added partitions. */
+    /**
+     * Creates an admin client for Kafka Streams that omits changelog settings which the cluster rejects, and hides
+     * added partitions.
+     */
     @SuppressWarnings("unchecked") // the first parameter of createTopics
     public static Admin streamsAdmin(Map<String, Object> settings, int partitions) {
         Admin admin = admin(settings);
@@ -70,12 +74,10 @@ public final class Clients {
         return new DescribeTopicsResult(null, limited) {};
     }
 
-    /** A producer with settings that started from {@link ClientSettings#producer}. */
     public static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
         return make(settings, ByteProducer::new);
     }
 
-    /** A consumer with settings that started from {@link ClientSettings#consumer}. */
     public static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> settings) {
         return make(settings, ByteConsumer::new);
     }

@@ -9,63 +9,62 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * What an executor commits of a partition: an offset, and as text beside it what the next owner should know. The offset is that of the first row that
- * is not finished, so whoever cannot read the text looks at rows once more and loses none.
+ * An executor's progress in a partition, stored as the metadata string of its committed offset.
  *
- * @param owned whether somebody has the partition: what an owner leaves behind who did not come to say that he goes
- * @param offset of the first row that is not finished
- * @param read every row below this offset is finished, but for those of {@code unfinished}
- * @param unfinished offsets, ascending: of each key with unfinished rows the first one, and those without a key
+ * <p>The metadata lets the next partition owner skip finished rows. An owner that cannot parse it checks those rows
+ * again and loses none.
+ *
+ * @param owned whether an executor owns the partition; stays true if the owner crashes
+ * @param offset the offset of the first unfinished row
+ * @param read all rows below this offset are finished, except those covered by {@code unfinished}
+ * @param unfinished ascending offsets of the first unfinished row of each key, and of all unfinished rows without a key
  */
 public record CommitNote(boolean owned, long offset, long read, List<Long> unfinished) {
 
-    /** Kafka takes 4096 characters unless it is told otherwise. */
+    /** Below Kafka's default {@code offset.metadata.max.bytes} of 4096. */
     public static final int MOST_CHARS = 4000;
 
-    /** All notes of one commit stand in one batch, of which a broker takes 1 MiB unless it is told otherwise, keys and offsets included. */
+    /** A commit is a single batch, which brokers limit to 1 MiB by default, including keys and offsets. */
     private static final int MOST_CHARS_TOGETHER = 500_000;
 
-    /** Changes when the meaning does; a note of another version says nothing. */
+    /** The digit is the format version. Metadata of another version is ignored. */
     private static final String OWNED = "1o";
 
     private static final String FREE = "1f";
 
-    /** Separates the note from an optional hash of the topic id. */
+    /** Separates the encoded progress from an optional hash of the topic id. */
     public static final String TOPIC_TAG = "@";
 
     private static final int BITS = 7;
 
-    /** Of one number. */
     private static final int MOST_BYTES = 10;
 
     public CommitNote {
         unfinished = List.copyOf(unfinished);
     }
 
-    /** What the text of each may have, in characters, when so many are committed together. */
+    /** Returns the maximum metadata length when this many partitions are committed together. */
     public static int charsEach(int partitions) {
         return Math.min(MOST_CHARS, MOST_CHARS_TOGETHER / Math.max(1, partitions));
     }
 
-    /** A note that does not say more than the offset. */
+    /** Returns an unowned instance with no progress beyond the offset. */
     public static CommitNote none(long offset) {
         return new CommitNote(false, offset, offset, List.of());
     }
 
-    /** The same, of a partition that somebody has, or nobody. */
     public CommitNote owned(boolean byUs) {
         return new CommitNote(byUs, offset, read, unfinished);
     }
 
     /**
-     * As text: the state, then how far each number lies above the one before it, seven bits to the byte. What does not fit is left out from
-     * behind: rows from there on are looked at again.
-     *
-     * @param most characters
+     * Encodes the ownership prefix, followed by the offset deltas as varints in Base64. Trailing offsets that do not
+     * fit are dropped, so the next owner checks those rows again.
      */
     public String text(int most) {
         String state = owned ? OWNED : FREE;
-        // Three bytes are four characters; the first number is not known to be short before the list has been cut.
+        // Base64 needs four characters for three bytes. Reserve a full varint for the first number, which depends on
+        // the truncation.
         int room = Math.max(0, (most - state.length()) / 4 * 3 - MOST_BYTES);
         ByteWriter list = new ByteWriter(MOST_BYTES);
         int size = 0;
@@ -90,7 +89,7 @@ public record CommitNote(boolean owned, long offset, long read, List<Long> unfin
         return state + Base64.getUrlEncoder().withoutPadding().encodeToString(all.array());
     }
 
-    /** What was found committed; total. */
+    /** Parses committed metadata. Never throws: malformed text yields no progress beyond the offset. */
     public static CommitNote parse(long offset, String text) {
         boolean owned = text.startsWith(OWNED);
         if (!owned && !text.startsWith(FREE)) {

@@ -21,38 +21,31 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /**
- * A compacted topic, read to its end: the last committed record of each key, tombstones gone. Stateless, any thread.
+ * Reads the latest committed value of each key from a compacted Kafka topic. Stateless and thread-safe.
  *
- * <p>The end is the high watermark and not the last stable offset. Several producers write such a topic; while one of them has a
- * transaction open, committed records of the others stand behind it, and a read that stopped at the last stable offset would miss
- * them. So the read waits until every transaction that was open when it began has ended. The caller's own earlier transactions must
- * have ended before (after {@code initTransactions()} they have).
+ * <p>Reads end at the high watermark. Stopping at the last stable offset would miss records that were committed after
+ * another producer's open transaction. A read therefore waits for all transactions that were open when it started. The
+ * caller's own transactions must have ended, which {@code initTransactions()} ensures.
  */
 public final class CompactedTopic {
 
-    /** How many offsets before the end a key is looked for first. An engine writes its position every few seconds. */
+    /** The number of trailing offsets that a key lookup searches first. An engine writes its position every few seconds. */
     private static final long FIRST_REACH = 2_000;
 
-    /** And how many times as many when it was not among them. */
     private static final long FURTHER = 16;
 
     private final KafkaConfig kafka;
     private final String topic;
 
-    /** Names a topic; nothing is opened yet. */
     public CompactedTopic(KafkaConfig kafka, String topic) {
         this.kafka = Objects.requireNonNull(kafka);
         this.topic = Objects.requireNonNull(topic);
     }
 
-    /**
-     * The last committed record of a key.
-     *
-     * @param value never null
-     */
+    /** The latest committed record of a key, never a tombstone. */
     public record Live(Bytes key, Bytes value, Headers headers, int partition, long offset, long timestampMs) {
 
-        /** Of a record with key and value. */
+        /** Converts a record whose key and value are not null. */
         public static Live of(ConsumerRecord<byte[], byte[]> record) {
             return new Live(
                     Bytes.of(record.key()),
@@ -65,19 +58,19 @@ public final class CompactedTopic {
     }
 
     /**
-     * The live set, in the order in which it was last written (within a partition).
+     * Returns the latest record of each key that is not deleted, in offset order within a partition.
      *
-     * @param patience how long to wait for the next record; longer than the transaction timeout of those who write
-     * @throws TimeoutException when none comes in time before the end, naming the partition
+     * @param patience the maximum wait for the next record; must exceed the writers' transaction timeout
+     * @throws TimeoutException if that wait expires before the end of a partition
      */
     public Map<Bytes, Live> read(Duration patience) {
         return read(patience, Optional::of);
     }
 
     /**
-     * As {@link #read(Duration)}, but holds in memory only what is kept.
+     * Like {@link #read(Duration)}, but keeps only the mapped values in memory.
      *
-     * @param keep what is needed of a record; empty if nothing
+     * @param keep returns empty to drop a record
      */
     public <T> Map<Bytes, T> read(Duration patience, Function<Live, Optional<T>> keep) {
         Map<Bytes, T> kept = new LinkedHashMap<>();
@@ -85,7 +78,10 @@ public final class CompactedTopic {
         return kept;
     }
 
-    /** Passes on every committed record of some partitions, including tombstones and records that compaction has not removed yet. */
+    /**
+     * Passes each committed record of the selected partitions to the reader, including tombstones and superseded
+     * records.
+     */
     public void scan(IntPredicate wanted, Duration patience, Consumer<ConsumerRecord<byte[], byte[]>> reader) {
         try (TopicScan scan = new TopicScan(kafka, Map.of())) {
             List<TopicPartition> partitions = scan.partitions(topic).stream()
@@ -96,8 +92,8 @@ public final class CompactedTopic {
     }
 
     /**
-     * The last committed record of one key. Looks for it from the end backwards: the segment that is written to is not compacted, and
-     * with Kafka's defaults it holds up to a gigabyte of old records.
+     * Returns the latest committed record of one key. Searches backwards from the end, because the active segment is
+     * not compacted and can hold a gigabyte of superseded records.
      */
     public Optional<Live> read(Bytes key, Duration patience) {
         try (TopicScan scan = new TopicScan(kafka, Map.of())) {
@@ -112,7 +108,7 @@ public final class CompactedTopic {
                     }
                 });
                 if (!last.isEmpty()) {
-                    // A tombstone is an answer too: what stands before it is gone.
+                    // A tombstone also ends the search.
                     return last.get(0).value() == null ? Optional.empty() : Optional.of(Live.of(last.get(0)));
                 }
                 if (from.equals(scan.firsts(ends.keySet()))) {
@@ -131,10 +127,10 @@ public final class CompactedTopic {
     private static <T> void apply(
             Map<Bytes, T> kept, ConsumerRecord<byte[], byte[]> record, Function<Live, Optional<T>> keep) {
         if (record.key() == null) {
-            return; // A compacted topic takes none; what is written by hand elsewhere is nobody's.
+            return; // Only possible if the topic is not compacted.
         }
         Bytes key = Bytes.of(record.key());
-        kept.remove(key); // so that the order is that of the last write
+        kept.remove(key); // Keeps the map in the order of the latest write.
         if (record.value() != null) {
             keep.apply(Live.of(record)).ifPresent(needed -> kept.put(key, needed));
         }

@@ -34,8 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Plug-ins that give a running Kafka client the current password, key store or OAuth secret at each new connection or token. They are
- * public because Kafka instantiates them. A plug-in that the user has configured is never replaced.
+ * Kafka client plug-ins that pick up rotated passwords, key stores and OAuth secrets without a restart.
+ *
+ * <p>They reload for each new connection or token, and never replace a plug-in that the user has configured. They are
+ * public because Kafka instantiates them. Some extend Kafka's internal classes; {@code SecuredKafkaTest} covers Kafka
+ * upgrades.
  */
 public final class Credentials {
 
@@ -47,8 +50,9 @@ public final class Credentials {
     private Credentials() {}
 
     /**
-     * Permits the configured token endpoint and assertion files, unless the JVM has lists of its own. Kafka 4 uses only those that system
-     * properties list. For the command line; an application decides this for its JVM.
+     * Adds the configured OAuth token endpoint and assertion files to Kafka's allow lists, unless those system
+     * properties are already set. Only the command line calls this; an embedding application controls its own system
+     * properties.
      */
     public static void allowConfiguredOAuth(KafkaConfig kafka) {
         for (String kind : List.of("url", "file")) {
@@ -66,7 +70,7 @@ public final class Credentials {
         boolean oauth = mechanism(settings).equals("OAUTHBEARER")
                 && settings.containsKey(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL);
         if (oauth) {
-            // Kafka's default handler ignores the endpoint and makes unsigned tokens.
+            // Kafka's default handler ignores the endpoint and creates unsigned tokens.
             settings.putIfAbsent(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS, OAuthBearerLoginCallbackHandler.class);
         }
         // A plug-in cannot tell which client of Kafka Streams it serves.
@@ -96,7 +100,7 @@ public final class Credentials {
         return String.valueOf(settings.get(SaslConfigs.SASL_MECHANISM)).strip();
     }
 
-    /** A client's parsed settings, with the texts from files read again. */
+    /** Returns a client's parsed settings with the file-based secrets reloaded. */
     private static Map<String, Object> current(Map<String, ?> parsed) {
         Map<String, Object> current = new HashMap<>(parsed);
         if (parsed.get(SOURCE) instanceof KafkaConfig kafka) {
@@ -115,7 +119,7 @@ public final class Credentials {
         return SecurityCheck.loginEntry((Password) parsed.get(SecurityCheck.JAAS));
     }
 
-    /** User and password for PLAIN and SCRAM. Used by one network thread. */
+    /** Supplies the current user name and password for PLAIN and SCRAM logins. Used by one network thread. */
     public static final class Passwords extends SaslClientCallbackHandler {
         private Map<String, ?> settings = Map.of();
 
@@ -152,7 +156,7 @@ public final class Credentials {
         public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
             settings = configs;
             firstEntries = entries;
-            // A wrong setting is reported when the client is made.
+            // Report invalid settings when the client is created.
             Utils.closeQuietly(retriever(), "token retriever");
         }
 
@@ -174,7 +178,7 @@ public final class Credentials {
         }
     }
 
-    /** Loads key store and trust store again when their content has changed. Thread-safe. */
+    /** Reloads the key store and trust store when their content has changed. Thread-safe. */
     public static final class Stores extends DefaultSslEngineFactory {
         private Map<String, ?> settings = Map.of();
         private List<Object> seen = List.of();
@@ -199,7 +203,7 @@ public final class Credentials {
                     reloaded = next;
                 } catch (KafkaException unusable) {
                     LOG.warn(
-                            "The changed stores of kafka.properties.ssl.* cannot be loaded, the previous ones stay in use: {}",
+                            "Failed to reload the changed stores of kafka.properties.ssl.*; the previous ones stay in use: {}",
                             KafkaErrors.reason(unusable));
                 }
             }

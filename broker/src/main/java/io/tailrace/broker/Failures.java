@@ -36,16 +36,17 @@ import org.apache.kafka.common.errors.UnsupportedForMessageFormatException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
- * What something thrown means, whatever threw it: PostgreSQL's driver by {@link SqlStates}, Kafka's clients, or the machine.
+ * Classifies Kafka, JDBC and I/O exceptions as transient, caused by a row, or requiring an operator. SQL errors are
+ * classified by {@link SqlStates}.
  *
  * <table>
- * <caption>error to kind</caption>
+ * <caption>Classification</caption>
  * <tr><th>error</th><th>kind</th></tr>
- * <tr><td>Kafka refuses a record: too large, timestamp out of bounds, validation of its topic</td><td>{@link FailureKind#ROW}</td></tr>
- * <tr><td>Kafka refuses a login, a right, a topic, a setting or a version</td><td>{@link FailureKind#OPERATOR}</td></tr>
- * <tr><td>every other error of Kafka's clients</td><td>{@link FailureKind#PASSING}</td></tr>
- * <tr><td>a file cannot be read or written; a library cannot be loaded</td><td>{@link FailureKind#OPERATOR}</td></tr>
- * <tr><td>every other {@link IOException}</td><td>{@link FailureKind#PASSING}</td></tr>
+ * <tr><td>Kafka rejects a record's size, timestamp or content</td><td>{@link FailureKind#ROW}</td></tr>
+ * <tr><td>Kafka rejects a login, access, topic, setting or version</td><td>{@link FailureKind#OPERATOR}</td></tr>
+ * <tr><td>any other Kafka client error</td><td>{@link FailureKind#PASSING}</td></tr>
+ * <tr><td>a file system or linkage error</td><td>{@link FailureKind#OPERATOR}</td></tr>
+ * <tr><td>any other {@link IOException}</td><td>{@link FailureKind#PASSING}</td></tr>
  * </table>
  */
 public final class Failures {
@@ -78,10 +79,10 @@ public final class Failures {
 
     private Failures() {}
 
-    /** The kind of an error, by the outermost of its causes that has one; none of one that no table knows, such as a bug. */
+    /** Returns the kind of the outermost classified cause; empty for an unknown error, such as a bug. */
     public static Optional<FailureKind> kindOf(Throwable error) {
         List<Throwable> chain = causes(error).toList();
-        // A KafkaException often only wraps what says more.
+        // A KafkaException often only wraps a more specific cause.
         Optional<FailureKind> special =
                 chain.stream().flatMap(cause -> specialKind(cause).stream()).findFirst();
         return special.isPresent()
@@ -91,12 +92,11 @@ public final class Failures {
                         : Optional.empty();
     }
 
-    /** Whether only an operator can end it. */
     public static boolean needsOperator(Throwable error) {
         return kindOf(error).filter(FailureKind.OPERATOR::equals).isPresent();
     }
 
-    /** The error and its causes, outermost first, each once: an exception may be its own cause at any distance. */
+    /** Returns the error and its causes, outermost first. Stops at a cycle in the cause chain. */
     public static Stream<Throwable> causes(Throwable error) {
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         return Stream.iterate(error, cause -> cause != null && seen.add(cause), Throwable::getCause);

@@ -27,28 +27,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a group begins to read. No offset is ever made up: the first ones are committed here, before a member joins, at the earliest
- * record; later ones must be there and must still point at something.
+ * Commits a consumer group's initial offsets, and verifies at later starts that its offsets still exist and are in
+ * range.
  *
- * <p>The operations topic remembers of each topic how far its beginning got. What a crash between two lines leaves behind:
+ * <p>Consumers never reset offsets automatically. For each topic, the operations topic stores {@code beginning} before
+ * the initial commit and {@code begun} after it. With only the first record, a crash would cause a refusal. With only
+ * the second, a crash could lose it, and expired offsets would later look like a first start.
  *
  * <table>
- *   <caption>crash points</caption>
- *   <tr><th>remembered</th><th>offsets</th><th>the next start</th></tr>
- *   <tr><td>nothing</td><td>none</td><td>begins</td></tr>
- *   <tr><td>beginning</td><td>none, some or all</td><td>begins again: what has no offset was not read yet</td></tr>
- *   <tr><td>begun</td><td>all, in range</td><td>goes on</td></tr>
- *   <tr><td>begun</td><td>one before the first record, of a topic {@link #inTransactions}</td><td>goes on: only a marker is gone</td></tr>
- *   <tr><td>begun</td><td>some missing or out of range</td><td>refuses: rows were passed over</td></tr>
- *   <tr><td>nothing</td><td>some or all</td><td>goes on as if begun: the memory was lost, not the offsets</td></tr>
+ * <caption>Crash points</caption>
+ * <tr><th>stored state</th><th>offsets</th><th>the next start</th></tr>
+ * <tr><td>none</td><td>none</td><td>initializes</td></tr>
+ * <tr><td>beginning</td><td>none, some or all</td><td>initializes the partitions without a valid offset</td></tr>
+ * <tr><td>begun</td><td>all, in range</td><td>resumes</td></tr>
+ * <tr><td>begun</td><td>at a deleted marker, see {@link #inTransactions}</td><td>resumes</td></tr>
+ * <tr><td>begun</td><td>none</td><td>restores the {@link OffsetCheckpoint}, or refuses</td></tr>
+ * <tr><td>begun</td><td>some missing or out of range</td><td>refuses, because rows could be skipped</td></tr>
+ * <tr><td>none</td><td>some or all</td><td>acts as for begun; only the stored state was lost</td></tr>
  * </table>
  *
- * <p>Several members may start for the first time at once. One that comes late may write {@code beginning} over the {@code begun} of
- * one that already reads: so an offset that is there and in range is never replaced, and the broker lets nobody alter the offsets of a
- * group that has members; the late one finds nothing to alter when it tries again.
+ * <p>Members may initialize concurrently, and a late one may overwrite {@code begun} with {@code beginning}. A valid
+ * offset is therefore never replaced. The broker also rejects admin commits while the group has members; the late
+ * member then finds nothing to commit when it retries.
  *
- * @param admin the caller's
- * @param committing commits first offsets; while the group has members, only a member may
+ * @param admin closed by the caller
+ * @param committing commits the initial offsets; must commit as a member if the group has members
  * @param transactional whether all records of the topics are written in transactions
  */
 public record GroupBeginning(
@@ -63,13 +66,13 @@ public record GroupBeginning(
     private static final String BEGINNING = "beginning";
     private static final String BEGUN = "begun";
 
-    /** Begins the keys; group and topic follow, each after a slash, which neither may hold. */
+    /** The full key is {@code begun/<group>/<topic>}. Neither name can contain a slash. */
     private static final String REMEMBERED = "begun/";
 
-    /** Of the router, with a margin for clock skew. */
+    /** The longest router transaction, with a margin for clock skew. */
     private static final Duration LONGEST_TRANSACTION = Duration.ofMinutes(1);
 
-    /** For a group without members. */
+    /** Commits through the admin client, which requires a group without members. */
     public GroupBeginning(Admin admin, TailraceConfig config, String group) {
         this(
                 admin,
@@ -80,12 +83,18 @@ public record GroupBeginning(
                 false);
     }
 
-    /** The same for topics that are written in transactions: the group may stand at a marker that retention has deleted. */
+    /**
+     * Returns a copy for topics whose records are all transactional. Retention also deletes transaction markers, so a
+     * group that is one offset before the log start of such a topic may have missed no record.
+     */
     public GroupBeginning inTransactions(boolean areAll) {
         return new GroupBeginning(admin, config, group, committing, areAll);
     }
 
-    /** Whether a reader can go on at the next offsets, because only transaction markers were deleted at these. */
+    /**
+     * Whether each position points to a deleted transaction marker just before the log start, so that skipping it loses
+     * no record.
+     */
     public boolean areDeletedMarkers(Map<TopicPartition, Long> positions) {
         return standing(positions.keySet(), each -> Optional.ofNullable(positions.get(each))).stream()
                 .allMatch(this::isAtDeletedMarker);
@@ -122,7 +131,7 @@ public record GroupBeginning(
         }
     }
 
-    /** Those of some topics in which the group stands at records that are still there, or behind the last one. */
+    /** Returns the topics for which the group has committed offsets, none of them out of range. */
     public List<String> goesOnIn(Collection<String> topics) {
         Map<TopicPartition, OffsetAndMetadata> committed = committed();
         List<String> begun = committed.keySet().stream()
@@ -138,8 +147,8 @@ public record GroupBeginning(
     }
 
     /**
-     * All groups of a namespace that have begun with a topic, or are about to, whichever process they belong to. A group is remembered
-     * here when its offsets have expired, and when this user may not see it in the cluster.
+     * Returns the groups of all processes that have started to initialize their offsets for a topic. Includes groups
+     * whose offsets have expired and groups that this user may not describe.
      */
     public static Set<String> of(String topic, KafkaConfig kafka, String operationsTopic) {
         String end = "/" + topic;
@@ -150,13 +159,13 @@ public record GroupBeginning(
                         .collect(Collectors.toSet());
     }
 
-    /** Whether the group has begun with a topic, or is about to. */
+    /** Whether the group has offsets for the topic or has started to initialize them. */
     public boolean hasBegun(String topic) {
         return remembered().containsKey(topic)
                 || committed().keySet().stream().anyMatch(each -> each.topic().equals(topic));
     }
 
-    /** The offset that a partition has, and what it holds. */
+    /** The group's offset in a partition, with the partition's log start and end offsets. */
     private record Standing(TopicPartition partition, Optional<Long> offset, long earliest, long latest) {}
 
     private boolean isInRange(Standing standing) {
@@ -167,23 +176,23 @@ public record GroupBeginning(
     }
 
     /**
-     * Makes sure that every partition of the topics has an offset to go on from.
+     * Ensures that each partition of the topics has a valid offset. New topics start at the earliest record.
      *
-     * @return those at whose first records the group begins, although they are not the first that were ever there
-     * @throws StartRefused naming each offset that is missing or out of range
-     * @throws KafkaException when the cluster cannot be asked, or while another member begins; trying again later may help
+     * @return the newly initialized partitions whose oldest records were already deleted
+     * @throws StartRefused listing each offset that is missing or out of range
+     * @throws KafkaException if the cluster is unreachable or another member is initializing; a retry may succeed
      */
     public List<TopicPartition> ensure(List<String> topics) {
         return ensure(topics, OffsetSpec.earliest());
     }
 
     /**
-     * The same, where a topic that the group has not begun with is begun at any record.
+     * Like {@link #ensure(List)}, with a chosen start for new topics.
      *
-     * @param first record to read; if there is none, the next one that comes
+     * @param first selects the first record to read; the end of the partition is used if no record matches
      */
     public List<TopicPartition> ensure(List<String> topics, OffsetSpec first) {
-        // In this order: whoever has begun since the first look has committed what the second one finds.
+        // Read the states before the offsets: a member commits its offsets before it stores "begun".
         Map<String, String> memory = remembered();
         if (!memory.isEmpty()) {
             new OffsetCheckpoint(config, group).restore(admin);
@@ -204,7 +213,7 @@ public record GroupBeginning(
         try {
             new OffsetCheckpoint(config, group).saveAtStart(admin);
         } catch (TopicAuthorizationException denied) {
-            LOG.warn("Offsets of group {} are not copied and can expire{}", group, KafkaErrors.advice(denied));
+            LOG.warn("Offsets of group {} have no checkpoint and can expire{}", group, KafkaErrors.advice(denied));
         }
         return incomplete;
     }
@@ -224,7 +233,7 @@ public record GroupBeginning(
             Map<TopicPartition, Long> found =
                     Ask.offsets(admin, without.stream().map(Standing::partition).toList(), wanted);
             for (Standing each : without) {
-                // Negative: no record is so young.
+                // Negative if no record has the requested timestamp or a later one.
                 long at = found.getOrDefault(each.partition(), -1L);
                 first.put(each.partition(), new OffsetAndMetadata(at < 0 ? each.latest() : at));
                 toRead += at < 0 ? 0 : Math.max(0, each.latest() - at);
@@ -234,8 +243,8 @@ public record GroupBeginning(
         remember(topics, BEGUN);
         boolean atTheEarliest = wanted instanceof OffsetSpec.EarliestSpec;
         LOG.info(
-                "Group begins {}: group={} topics={} existingOffsetsToRead={}",
-                atTheEarliest ? "at the earliest records" : "behind the earliest records",
+                "Consumer group starts {}: group={} topics={} existingOffsetsToRead={}",
+                atTheEarliest ? "at the earliest records" : "after the earliest records",
                 group,
                 topics,
                 toRead);
@@ -260,39 +269,40 @@ public record GroupBeginning(
         }
     }
 
-    /** One command for all topics of the group, so that the next start is not refused for another topic. */
+    /** Gives one reset command for all topics of the group, so that the next start is not refused for another topic. */
     private String allLost() {
         String topics = String.join(
                 " --topic ",
                 new TreeSet<>(Ask.existing(admin, remembered().keySet()).keySet()));
-        return ("group %s has begun but has no offsets: they expired (offsets.retention.minutes) or were deleted, and no checkpoint"
-                        + " can restore them. Stop its members and read all retained records again, including those already"
-                        + " processed: kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-earliest --execute"
-                        + " (to repeat fewer, replace --to-earliest by --to-datetime with a time before the oldest unprocessed record)")
+        return ("group %s has run before but has no offsets: they expired (offsets.retention.minutes) or were deleted, "
+                        + "and no checkpoint can restore them. Stop its members and read all retained records again, including "
+                        + "those already processed: kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s "
+                        + "--reset-offsets --to-earliest --execute (to repeat fewer, replace --to-earliest by --to-datetime with a "
+                        + "time before the oldest unprocessed record)")
                 .formatted(group, config.kafka().bootstrapServers(), group, topics);
     }
 
     private String gap(Standing standing, long at) {
-        String held = "group %s stands at %d of %s, which holds %d to %d"
+        String held = "group %s is at offset %d of %s, which holds %d to %d"
                 .formatted(group, at, standing.partition(), standing.earliest(), standing.latest());
         if (at > standing.latest()) {
             return held
-                    + ": the topic was made anew, or lost its end. Go on at its first record: "
+                    + ": the topic was recreated or truncated. Reset the group to the earliest record: "
                     + goOnAt(standing.partition(), standing.earliest());
         }
         return held
-                + ": up to %d records, %d to %d, are gone unread. Either insert their rows anew first, from the tables, or give them up;"
+                + ": up to %d records, %d to %d, were deleted unread. Insert their rows again from the tables, or accept the loss;"
                         .formatted(standing.earliest() - at, at, standing.earliest() - 1)
-                + " then go on at the first record that is there: "
+                + " then reset the group to the earliest record: "
                 + goOnAt(standing.partition(), standing.earliest());
     }
 
     private String lost(Standing standing) {
-        return "group %s has begun but has no offset for %s (it holds %d to %d): the offset was deleted, or the partition is new."
+        return "group %s has run before but has no offset for %s (log holds %d to %d): the offset was deleted or the partition is new."
                         .formatted(group, standing.partition(), standing.earliest(), standing.latest())
-                + " Where it stood nobody knows. Either read all that is there, and what was read before comes again: %s"
+                + " Either read all retained records, including those already processed: %s"
                         .formatted(goOnAt(standing.partition(), standing.earliest()))
-                + "; or pass over all of it, and what was not read is lost: %s"
+                + "; or skip to the end, which loses all unprocessed records: %s"
                         .formatted(goOnAt(standing.partition(), standing.latest()));
     }
 
@@ -323,7 +333,6 @@ public record GroupBeginning(
                 .toList();
     }
 
-    /** The offsets that the group has now. */
     public Map<TopicPartition, OffsetAndMetadata> committed() {
         return Ask.committed(admin, group);
     }

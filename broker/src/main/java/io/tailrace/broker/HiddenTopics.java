@@ -11,7 +11,10 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports topics that the user may not describe. Kafka leaves them out of a listing without an error. For one thread. */
+/**
+ * Warns about subscribed topics that the Kafka user may not describe, which topic listings omit silently. Not
+ * thread-safe.
+ */
 public final class HiddenTopics {
 
     private static final Logger LOG = LoggerFactory.getLogger(HiddenTopics.class);
@@ -21,8 +24,8 @@ public final class HiddenTopics {
     /**
      * Logs each hidden topic once, and again if it was visible in between.
      *
-     * @param wanted topics that the subscription needs if they exist
-     * @param listed what the cluster lists
+     * @param wanted the topics that the subscription reads if they exist
+     * @param listed the topics that the cluster lists
      */
     public void report(Admin admin, KafkaConfig kafka, String subscription, List<String> wanted, Set<String> listed) {
         reported.removeAll(listed);

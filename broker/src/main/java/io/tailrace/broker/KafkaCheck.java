@@ -25,21 +25,25 @@ import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds what is wrong with {@code kafka.properties} without connecting. Messages name keys and files, never other values. */
+/**
+ * Validates {@code kafka.properties} without connecting to Kafka. Messages contain keys and file names, but no other
+ * values.
+ *
+ * <p>This is separate from parsing the configuration, because {@code db migrate} must work without the TLS stores.
+ */
 public final class KafkaCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaCheck.class);
     private static final String PREFIX = "kafka.properties.";
 
-    /** Warnings that this process has logged. */
     private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
     private KafkaCheck() {}
 
     /**
-     * Checks before a start, and logs each warning once a process.
+     * Validates the properties at startup, and logs each warning once per process.
      *
-     * @throws StartRefused with all problems
+     * @throws StartRefused listing all problems
      */
     public static void require(KafkaConfig kafka, ConfigDef... further) {
         List<Problem> problems = problems(kafka, further);
@@ -49,7 +53,7 @@ public final class KafkaCheck {
         warnings(kafka).stream().filter(WARNED::add).forEach(LOG::warn);
     }
 
-    /** One sentence for each property that does not reach all clients. */
+    /** Returns a warning for each property that is unknown, ignored or applied to only some clients. */
     public static List<String> warnings(KafkaConfig kafka) {
         List<String> warnings = new ArrayList<>();
         new TreeMap<>(kafka.properties()).forEach((name, value) -> {
@@ -62,9 +66,9 @@ public final class KafkaCheck {
     }
 
     /**
-     * What a start refuses.
+     * Returns the problems that prevent a start.
      *
-     * @param further the definitions of Kafka Streams, for a part that runs it
+     * @param further the Kafka Streams definitions, if the caller runs Kafka Streams
      */
     public static List<Problem> problems(KafkaConfig kafka, ConfigDef... further) {
         List<Problem> problems = new ArrayList<>();
@@ -76,7 +80,7 @@ public final class KafkaCheck {
                                 AdminClientConfig.configDef(), ConsumerConfig.configDef(), ProducerConfig.configDef()))
                 .forEach(definition -> keys.putAll(definition.configKeys()));
         Map<String, String> properties = new TreeMap<>(kafka.currentProperties());
-        // Kafka's providers fill in values only when a client is made.
+        // Config providers resolve values only when a client is created.
         boolean valuesKnown = !properties.containsKey("config.providers");
         properties.forEach((name, value) -> {
             PropertyRules.Rule rule = PropertyRules.of(name);
@@ -96,7 +100,7 @@ public final class KafkaCheck {
         return problems;
     }
 
-    /** Whether a problem is about a store or a class, which another machine may have. */
+    /** Whether a problem concerns a key store, trust store or class, which may be present on another machine. */
     public static boolean dependsOnMachine(Problem problem) {
         return problem.key().endsWith("store.location") || problem.message().endsWith("class path");
     }
@@ -136,7 +140,7 @@ public final class KafkaCheck {
                         && !(ProducerInterceptor.class.isAssignableFrom(plugin)
                                 && ConsumerInterceptor.class.isAssignableFrom(plugin))) {
                     return Optional.of(
-                            "goes to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor");
+                            "applies to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor");
                 }
             } catch (ClassNotFoundException missing) {
                 return Optional.of("names a class that is not on the class path");

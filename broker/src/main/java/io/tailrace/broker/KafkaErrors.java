@@ -24,14 +24,14 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
 
-/** Describes an error of a Kafka client: the cause in Kafka's words, then the key or command that fixes it. */
+/** Turns Kafka client exceptions into messages that give the cause and the setting or command that fixes it. */
 public final class KafkaErrors {
 
     private static final String ANY_OPERATION = "<see docs/run/rights.md>";
     private static final Pattern SECRET_OPTION =
             Pattern.compile("(?i)(?:password|secret)\\w*\\s*=\\s*[\"']?([^\"';]+)");
 
-    /** A client cannot be made. The message is complete; the cause is dropped, because Kafka's messages may quote secrets. */
+    /** Thrown when a Kafka client cannot be created. Has no cause, because Kafka's messages may quote secrets. */
     static final class ClientNotMade extends KafkaException {
         private static final long serialVersionUID = 1L;
 
@@ -45,15 +45,18 @@ public final class KafkaErrors {
 
     private KafkaErrors() {}
 
-    /** A sentence for health and log. After a timeout it probes the bootstrap servers, which may take seconds. */
+    /**
+     * Describes an error for health checks and logs. After a timeout, probes the bootstrap servers, which may take
+     * seconds.
+     */
     public static String describe(Throwable error, KafkaConfig kafka) {
         return describe(error, kafka, ANY_OPERATION);
     }
 
     /**
-     * The same where the caller knows what the client did.
+     * Describes an error of a known operation.
      *
-     * @param operation on topics, as {@code kafka-acls.sh} names it
+     * @param operation the topic operation, as {@code kafka-acls.sh} names it
      */
     public static String describe(Throwable error, KafkaConfig kafka, String operation) {
         String reason = masked(reason(error), kafka.currentProperties());
@@ -69,18 +72,18 @@ public final class KafkaErrors {
                 + advice(error, kafka.bootstrapServers(), operation);
     }
 
-    /** Why calls time out although a bootstrap server is running; empty if none is. */
+    /** Explains why calls time out although a bootstrap server is running; empty if none responds. */
     public static Optional<String> diagnose(KafkaConfig kafka) {
         return ListenerProbe.diagnose(kafka);
     }
 
-    /** The fix, to append to a message where the configuration is not at hand; empty if none is known. */
+    /** Returns the fix as a message suffix, for callers without the configuration; empty if no fix is known. */
     public static String advice(Throwable error) {
         return advice(error, "<broker>", ANY_OPERATION);
     }
 
     /**
-     * The sentence that names the command for a missing right.
+     * Returns a sentence with the command that grants a missing ACL.
      *
      * @param resource such as {@code --topic orders}
      */
@@ -99,7 +102,7 @@ public final class KafkaErrors {
         } else if (SecurityCheck.protocol(settings).startsWith("SASL")
                 && settings.get(SecurityCheck.JAAS) instanceof String jaas
                 && SecurityCheck.loginEntry(new Password(jaas)).isEmpty()) {
-            reason = "kafka.properties.sasl.jaas.config is no valid JAAS entry";
+            reason = "kafka.properties.sasl.jaas.config is not a valid JAAS entry";
         } else if (has(error, LoginException.class)) {
             reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
             needsOperator = false;
@@ -108,10 +111,10 @@ public final class KafkaErrors {
         } else {
             needsOperator = false;
         }
-        return new ClientNotMade("A Kafka client cannot be made: " + reason, needsOperator);
+        return new ClientNotMade("A Kafka client cannot be created: " + reason, needsOperator);
     }
 
-    /** The innermost message, without its full stop. */
+    /** Returns the innermost message without its final period. */
     static String reason(Throwable error) {
         return Failures.causes(error)
                 .flatMap(cause -> Stream.ofNullable(cause.getMessage()))

@@ -7,12 +7,11 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
-/** Between Kafka's headers and ours, byte for byte and in order. */
+/** Converts between Kafka record headers and Tailrace's {@link Headers}, preserving bytes and order. */
 public final class KafkaHeaders {
 
     private KafkaHeaders() {}
 
-    /** The headers of a record that was read. */
     public static Headers from(org.apache.kafka.common.header.Headers kafka) {
         Headers.Builder headers = Headers.builder();
         for (Header header : kafka) {
@@ -22,7 +21,6 @@ public final class KafkaHeaders {
         return headers.build();
     }
 
-    /** Fresh headers for a record to be written. */
     public static org.apache.kafka.common.header.Headers to(Headers headers) {
         List<Headers.Entry> entries = headers.entries();
         Header[] kafka = new Header[entries.size()];
@@ -30,7 +28,7 @@ public final class KafkaHeaders {
             Bytes value = entries.get(i).value();
             kafka[i] = new RecordHeader(entries.get(i).key(), value == null ? null : value.array());
         }
-        // At once: its list would be copied as it grows, twice for every record.
+        // Adding the headers one by one would resize the backing list twice per record.
         return new RecordHeaders(kafka);
     }
 }

@@ -38,7 +38,7 @@ public final class KeyPartitions {
     /** Includes the topics of subscriptions that only other processes know. */
     private final Pattern ofAnySubscription;
 
-    /** With the count of {@code topics.partitions}, which {@link AddedPartitions} verifies at each start. */
+    /** Uses the count in {@code topics.partitions}, which {@link AddedPartitions} verifies at each start. */
     public KeyPartitions(TailraceConfig config) {
         Topics topics = config.topicNames();
         this.count = config.topics().partitions();
@@ -51,15 +51,15 @@ public final class KeyPartitions {
                 Pattern.quote(config.namespace().value()) + "\\.(?!(raw|events|audit)\\.)[^.]+\\.(retry|redelivery)");
     }
 
-    /** The partition that Kafka's producer chooses in a topic with {@code count} partitions. */
+    /** Returns the partition that Kafka's default partitioner chooses among {@code count} partitions. */
     public static int of(byte[] key, int count) {
         return Utils.toPositive(Utils.murmur2(key)) % count;
     }
 
     /**
-     * The original count for an operator's command, whose {@code topics.partitions} is not verified.
+     * Returns the original partition count for operator commands, whose {@code topics.partitions} is not verified.
      *
-     * @param actual partition count of one of Tailrace's own topics
+     * @param actual the current partition count of one of Tailrace's own topics
      */
     public static int original(TailraceConfig config, int actual) {
         return Math.min(actual, AddedPartitions.storedCount(config).orElse(actual));
@@ -104,7 +104,7 @@ public final class KeyPartitions {
         return settings;
     }
 
-    /** The cluster as an assignor with these settings should see it. */
+    /** Returns the cluster metadata without the partitions that were added to Tailrace's own topics. */
     public static Cluster withoutAdded(Cluster cluster, Map<String, ?> settings) {
         KeyPartitions partitions = new KeyPartitions(config(settings));
         List<PartitionInfo> used = cluster.topics().stream()
@@ -123,7 +123,7 @@ public final class KeyPartitions {
         return (TailraceConfig) Objects.requireNonNull(settings.get(SETTING));
     }
 
-    /** The partitioner of {@link #producerSettings}. */
+    /** Partitions records by key hash over a topic's original partition count. */
     public static final class ByOriginalCount implements Partitioner {
         private final Map<Integer, Integer> originalByActual = new ConcurrentHashMap<>();
         private Map<String, ?> settings = Map.of();
@@ -144,7 +144,10 @@ public final class KeyPartitions {
         public void close() {}
     }
 
-    /** Kafka's assignor without the added partitions. It keeps its protocol name, so members of release 0.1.0 can join. */
+    /**
+     * Kafka's cooperative sticky assignor, ignoring added partitions. Keeps the protocol name, so members of release
+     * 0.1.0 can join.
+     */
     public static final class CooperativeSticky extends CooperativeStickyAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
 
@@ -159,7 +162,7 @@ public final class KeyPartitions {
         }
     }
 
-    /** Kafka's assignor without the added partitions. It keeps its protocol name, so members of release 0.1.0 can join. */
+    /** Kafka's range assignor, ignoring added partitions. Keeps the protocol name, so members of release 0.1.0 can join. */
     public static final class Range extends RangeAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
 

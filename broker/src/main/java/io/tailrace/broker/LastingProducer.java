@@ -12,8 +12,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthenticationException;
 
 /**
- * A producer without transactions that recovers from a refused login. Kafka's producer never gets its producer id if its first login is
- * refused, so it is replaced then. A producer that has written a record recovers by itself. Thread-safe.
+ * A non-transactional Kafka producer that recovers from a failed first login.
+ *
+ * <p>Kafka's producer never obtains a producer id after such a failure, so this class replaces it. A producer that has
+ * written a record recovers by itself. Thread-safe.
  */
 public final class LastingProducer {
 
@@ -31,7 +33,6 @@ public final class LastingProducer {
         this.producer = Clients.producer(settings);
     }
 
-    /** As {@link KafkaProducer#send(ProducerRecord, Callback)}. */
     public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
         KafkaProducer<byte[], byte[]> used = current();
         try {
@@ -49,7 +50,7 @@ public final class LastingProducer {
         }
     }
 
-    /** Waits at most so long for what was sent. */
+    /** Closes the producer, waiting up to the timeout for pending sends. */
     public void close(Duration timeout) {
         synchronized (this) {
             closed = true;

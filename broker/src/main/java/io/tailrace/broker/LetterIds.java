@@ -11,17 +11,20 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Letter ids, {@code <row id>~<16 hex digits>}: they tell apart the dead letters of rows that share an id. The format is stored in topics. */
+/**
+ * Builds and parses dead letter ids, which distinguish the dead letters of rows that share a row id. The format, {@code
+ * <row id>~<16 hex digits>}, is stored in topics.
+ */
 public final class LetterIds {
 
     private static final int DIGITS = 16;
 
     private static final Pattern LETTER_ID = Pattern.compile(".*~[0-9a-f]{" + DIGITS + "}", Pattern.DOTALL);
 
-    /** A command's id is unique in its table, and its seq changes with each requeue. */
+    /** A command's id is unique in its table, and its sequence number changes with each replay. */
     private static final List<HeaderName> OF_COMMAND = List.of(HeaderName.CE_SOURCE);
 
-    /** A seq is unique within a partition, and the ordering key determines the partition. */
+    /** A sequence number is unique within a partition, and the ordering key determines the partition. */
     private static final List<HeaderName> OF_EVENT =
             List.of(HeaderName.CE_SOURCE, HeaderName.SEQ, HeaderName.CE_PARTITIONKEY);
 
@@ -33,14 +36,14 @@ public final class LetterIds {
         return rowId + "~" + sha256(identity).substring(0, DIGITS);
     }
 
-    /** The headers by which a tombstone names its letter. */
+    /** Returns the headers that a tombstone needs to identify this dead letter. */
     public static Headers identity(Headers letter) {
         Headers.Builder identity = Headers.builder();
         OF_EVENT.forEach(name -> identity.put(name, letter.text(name).orElse("")));
         return identity.build();
     }
 
-    /** The row id in a record key, which is a row id or a letter id. */
+    /** Extracts the row id from a record key, which is either a row id or a dead letter id. */
     public static String rowId(String key) {
         return LETTER_ID.matcher(key).matches() ? key.substring(0, key.length() - DIGITS - 1) : key;
     }
@@ -51,7 +54,7 @@ public final class LetterIds {
                     .formatHex(MessageDigest.getInstance("SHA-256")
                             .digest(Bytes.utf8(text).array()));
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every Java platform has SHA-256; this one does not", impossible);
+            throw new IllegalStateException("SHA-256 is not available in this JVM", impossible);
         }
     }
 }

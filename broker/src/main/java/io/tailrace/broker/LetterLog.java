@@ -18,18 +18,18 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * Derives the live dead letters from the records of their topic.
+ * Computes the current set of dead letters by applying the records and tombstones of a dead letter topic in order.
  *
  * <ul>
- *   <li>A letter replaces only the letter with the same {@linkplain LetterIds letter id}.
- *   <li>A tombstone with {@code ce_source} removes the letter that its headers name.
- *   <li>Any other tombstone removes the last record of its key.
+ * <li>A dead letter replaces only the one with the same {@linkplain LetterIds dead letter id}.
+ * <li>A tombstone with {@code ce_source} removes the dead letter that its headers identify.
+ * <li>Any other tombstone removes the last record of its key.
  * </ul>
  *
- * <p>A live letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so the router copies it.
- * Used by one thread.
+ * <p>A current dead letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so
+ * the router copies it. Not thread-safe.
  *
- * @param <T> what is kept in memory of a letter
+ * @param <T> the value kept in memory for each dead letter
  */
 public final class LetterLog<T> {
 
@@ -38,13 +38,12 @@ public final class LetterLog<T> {
     private final String x;
     private final Function<Live, Optional<T>> keep;
 
-    /** By letter id. */
     private final Map<String, Entry<T>> letters = new LinkedHashMap<>();
 
-    /** By record key: the letter id of the last record, if that is a letter which is kept. */
+    /** Maps a record key to the id of its last record, if that record is a dead letter that the mapper kept. */
     private final Map<String, String> last = new HashMap<>();
 
-    /** @param keep returns empty for letters that are not needed; these take no memory */
+    /** @param keep returns empty to drop a dead letter, which then takes no memory */
     public LetterLog(String x, Function<Live, Optional<T>> keep) {
         this.x = x;
         this.keep = keep;
@@ -58,8 +57,9 @@ public final class LetterLog<T> {
     }
 
     /**
-     * A producer that removes or copies letters. All of one topic share a transactional id, so each fences those before it. Close it
-     * without a timeout: a fenced producer waits for an answer that cannot come.
+     * Creates a producer for removing or copying dead letters. All such producers of a topic share a transactional id,
+     * so each fences its predecessors. Close it without waiting: a fenced producer waits for a response that never
+     * arrives.
      */
     public static KafkaProducer<byte[], byte[]> writer(TailraceConfig config, String x) {
         int maxRequestBytes = config.topics().maxRequestBytes();
@@ -82,7 +82,7 @@ public final class LetterLog<T> {
         String previous = last.remove(key);
         if (record.value() != null) {
             Optional<T> kept = keep.apply(Live.of(record));
-            // The router may have written the letter again while it was copied: the copy is then the older one.
+            // If the router rewrote the dead letter while it was being copied, the copy is outdated.
             boolean isLateCopy = id.equals(last.get(rowId));
             if (!isLateCopy) {
                 letters.remove(id);
@@ -100,7 +100,7 @@ public final class LetterLog<T> {
         return letters.size();
     }
 
-    /** The live letters, each combined with the record key that its tombstone needs. */
+    /** Returns the current dead letters, each combined with the record key that its tombstone needs. */
     public <R> List<R> live(BiFunction<T, String, R> withKey) {
         return letters.entrySet().stream()
                 .map(each -> withKey.apply(
@@ -116,7 +116,7 @@ public final class LetterLog<T> {
                 .toList();
     }
 
-    /** Keys of copies whose letter the router has since removed or written again, under the row id. */
+    /** Returns the keys of copies whose dead letter the router has since removed or rewritten under the row id. */
     public List<String> obsoleteCopies() {
         return last.keySet().stream()
                 .filter(key -> key.equals(last.get(key)) && !isStoredUnder(key, key))

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Asks a bootstrap server which security protocol it speaks. Kafka's clients report a wrong protocol only as a timeout. The probe sends
- * one SaslHandshake request without credentials.
+ * Detects the security protocol of a Kafka bootstrap server by sending one SaslHandshake request without credentials.
+ * Kafka clients report a wrong protocol only as a timeout.
  */
 final class ListenerProbe {
 
@@ -31,7 +31,7 @@ final class ListenerProbe {
         return address.matches(".+:\\d{1,5}") && Utils.getHost(address) != null && Utils.getPort(address) <= 0xffff;
     }
 
-    /** Why a server that is running may not answer the clients; empty if none answers the probe. */
+    /** Explains why a running server may not respond to clients; empty if no server responds to the probe. */
     static Optional<String> diagnose(KafkaConfig kafka) {
         return addresses(kafka.bootstrapServers())
                 .filter(ListenerProbe::isAddress)
@@ -56,7 +56,7 @@ final class ListenerProbe {
             } else if (answer.readInt() == 1) {
                 spoken = List.of(answer.readShort() == UNSUPPORTED_SASL_MECHANISM ? "SASL_PLAINTEXT" : "PLAINTEXT");
             } else {
-                return Optional.of(address + " is no Kafka listener. Check kafka.bootstrap-servers");
+                return Optional.of(address + " is not a Kafka listener. Check kafka.bootstrap-servers");
             }
             if (!spoken.contains(configured)) {
                 return Optional.of("%s speaks %s, but kafka.properties.security.protocol is %s"

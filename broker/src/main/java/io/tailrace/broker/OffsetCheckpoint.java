@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of a group's offsets in the operations topic, restored after Kafka has expired them. Stateless.
+ * Saves a consumer group's offsets in the operations topic and restores them after Kafka has expired them. Stateless.
  *
- * <p>The copy may be older than the group's last commit. Executors then read records again, as after any crash, and find their rows
- * finished; {@link #needsFinishedRows} keeps those rows. The router's copy is completed from its {@link OffsetJournal}.
+ * <p>The checkpoint may be older than the group's last commit. Executors then read records again, as after a crash, and
+ * find their rows finished; {@link #needsFinishedRows} prevents purging those rows. The router's checkpoint is brought
+ * up to date from its {@link OffsetJournal}.
  */
 public record OffsetCheckpoint(TailraceConfig config, String group) {
 
@@ -38,19 +39,21 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     /** The end offsets at the last restore. Records before them may have been processed already. */
     private static final String REREAD = "reread";
 
-    /** Delays a stop while Kafka is unreachable. */
+    /** Short, because this call delays shutdown while Kafka is unreachable. */
     private static final int DESCRIBE_TIMEOUT_MS = 2_000;
 
-    /** Copies the current offsets. */
     void save(Admin admin) {
         save(admin, hasMembers(admin), stored());
     }
 
-    /** Copies the offsets before a member reads, so that there is a checkpoint however soon it is killed. */
+    /**
+     * Saves the offsets before a member starts reading, so that a checkpoint exists even if the member is killed at
+     * once.
+     */
     void saveAtStart(Admin admin) {
         Map<String, String> stored = stored();
         if (isRouter()) {
-            // A new copy would wait for the transaction of a killed router. An older one is as good, given the journal.
+            // Saving would wait for a killed router's open transaction. With the journal, the old checkpoint suffices.
             Set<TopicPartition> covered = parse(admin, stored.get(OFFSETS)).keySet();
             if (covered.contains(new OffsetJournal(config).partition())
                     && covered.containsAll(Ask.committed(admin, group).keySet())) {
@@ -62,7 +65,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
 
     private void save(Admin admin, boolean active, Map<String, String> stored) {
         OffsetJournal journal = new OffsetJournal(config);
-        // In this order: each commit is in the stable offsets, or in the journal after this position.
+        // Read the journal position first, so that each commit is in the stable offsets or after that position.
         Optional<OffsetAndMetadata> position = isRouter() ? journal.position(admin) : Optional.empty();
         var offsets = Ask.committed(admin, group, new ListConsumerGroupOffsetsOptions().requireStable(true));
         if (offsets.isEmpty()) {
@@ -99,7 +102,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         LOG.info("Expired or deleted offsets are restored from their checkpoint: group={}", group);
     }
 
-    /** Whether the group has yet to read records again that it may have processed before its offsets expired. */
+    /** Whether finished rows must not be purged, because the group may read their records again after a restore. */
     public boolean needsFinishedRows(Admin admin) {
         Map<TopicPartition, OffsetAndMetadata> committed = Ask.committed(admin, group);
         Map<String, String> stored = stored();

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A compacted topic to which the router copies its offsets, in the transaction that commits them. The router has no other protection
- * against duplicates, so expired offsets must be restored exactly. Thread-safe.
+ * Copies the router's consumer offsets to a compacted topic, in the transaction that commits them. The router has no
+ * other protection against duplicates, so expired offsets must be restored exactly. Thread-safe.
  */
 public final class OffsetJournal {
 
@@ -30,7 +30,6 @@ public final class OffsetJournal {
     private final TopicPartition log;
     private volatile boolean exists;
 
-    /** Opens nothing. */
     public OffsetJournal(TailraceConfig config) {
         this.config = config;
         this.log = new TopicPartition(config.namespace().routerApplicationId() + "-offsets", 0);
@@ -81,7 +80,7 @@ public final class OffsetJournal {
         }
     }
 
-    /** The offset before which all transactions have ended; empty without the topic. */
+    /** Returns the journal's last stable offset; empty if the topic is missing. */
     Optional<OffsetAndMetadata> position(Admin admin) {
         if (Ask.existing(admin, List.of(log.topic())).isEmpty()) {
             return Optional.empty();

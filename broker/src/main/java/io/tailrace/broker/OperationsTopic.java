@@ -13,24 +13,24 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Text values by key in the operations topic. They stay in partition 0, and so in order, when partitions are added. They are written
- * without transactions, so a read need not wait for the open transactions of other writers. Stateless.
+ * A string key-value store on the compacted operations topic. Stateless.
+ *
+ * <p>All values go to partition 0, so they stay ordered when partitions are added. Writes are not transactional, so
+ * reads need not wait for other writers' open transactions.
  */
 public record OperationsTopic(KafkaConfig kafka, String name) {
 
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** Of a namespace. */
     public OperationsTopic(TailraceConfig config) {
         this(config.kafka(), config.topicNames().operations());
     }
 
-    /** The current value of a key. */
     Optional<String> value(String key) {
         return Optional.ofNullable(read(key).get(""));
     }
 
-    /** The current values of the keys with a prefix, by the rest of the key. */
+    /** Returns the current entries whose keys start with the prefix. The returned keys omit the prefix. */
     public Map<String, String> read(String prefix) {
         Map<String, String> values = new HashMap<>();
         try (TopicScan scan = TopicScan.uncommitted(kafka)) {
@@ -48,7 +48,7 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         return values;
     }
 
-    /** Writes values under the prefix and their keys. Returns when all are acknowledged. */
+    /** Writes the entries with the prefix prepended to each key, and waits for all acknowledgements. */
     public void write(String prefix, Map<String, String> values) {
         if (values.isEmpty()) {
             return;

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Repeats a background task on its own thread. Logs the first of a series of failures, and goes on. */
+/** Runs a task periodically on its own thread. Continues after failures, and logs only the first of a series. */
 public final class PeriodicTask implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
@@ -15,7 +15,7 @@ public final class PeriodicTask implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private boolean failing;
 
-    /** @param name of the task in the log and in the thread's name */
+    /** @param name used in log messages and in the thread name */
     public PeriodicTask(String name, Duration firstDelay, Duration interval, Runnable task) {
         timer = Daemons.timer("tailrace-" + name.replace(' ', '-'), 1);
         timer.scheduleWithFixedDelay(

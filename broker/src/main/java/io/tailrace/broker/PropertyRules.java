@@ -6,17 +6,23 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 
-/** What Tailrace does with each property of Kafka's producer, consumer, admin client and Streams in {@code kafka.properties}. */
+/**
+ * Defines for each entry of {@code kafka.properties} whether it is passed to the Kafka clients, ignored or refused.
+ *
+ * <p>Properties that release 0.1.0 overrode are ignored rather than refused, so old configuration files still work.
+ * Custom partitioners are refused, because ignoring one would move keys. A test fails when Kafka adds an unclassified
+ * property.
+ */
 public final class PropertyRules {
 
-    /** Kafka Streams gives a property with such a prefix to one of its clients. */
+    /** Kafka Streams passes a property with such a prefix to only one of its clients. */
     private static final Pattern CLIENT_PREFIX =
             Pattern.compile("^(producer|admin|(main\\.|restore\\.|global\\.)?consumer)\\.");
 
-    /** Families that are passed whole, except for the members that the table names. */
+    /** Properties with these prefixes are passed unless they have a rule of their own. */
     private static final Pattern FAMILIES = Pattern.compile("(topic|client\\.tag|config\\.providers)\\..+");
 
-    /** Settings of TLS and SASL are all passed; no guarantee rests on one. */
+    /** All TLS and SASL settings are passed, because no delivery guarantee depends on them. */
     private static final Set<String> SECURITY =
             new ConfigDef().withClientSslSupport().withClientSaslSupport().names();
 
@@ -66,7 +72,7 @@ public final class PropertyRules {
         add(PASSED, PASS);
         add(
                 PARTLY_PASSED,
-                new Rule(Effect.PASSED, NO_VALUE, "applies only to the clients that need no value of their own"));
+                new Rule(Effect.PASSED, NO_VALUE, "applies only to the clients for which Tailrace does not set it"));
         add(IGNORED, new Rule(Effect.IGNORED, NO_VALUE, "is ignored: Tailrace sets it"));
         fixed("acks", "all");
         fixed("enable.idempotence", "true");
@@ -87,7 +93,10 @@ public final class PropertyRules {
         refused("partitioner.ignore.keys", "false", "it spreads one key over partitions, which breaks its order");
         refused("retries", "(?!0+$).*", "an idempotent producer needs retries");
         refused("max.in.flight.requests.per.connection", "[1-5]", "an idempotent producer allows 1 to 5");
-        refused("transactional.id", NO_VALUE, "producers with one id fence each other; ids are made from namespace");
+        refused(
+                "transactional.id",
+                NO_VALUE,
+                "producers with the same id fence each other; Tailrace derives the ids from namespace");
         refused("transaction.two.phase.commit.enable", "false", "the transaction of a crashed process must time out");
         refused("bootstrap.controllers", "", "Tailrace connects to the brokers in kafka.bootstrap-servers");
         refused(
@@ -111,10 +120,10 @@ public final class PropertyRules {
     }
 
     /**
-     * One row of the table.
+     * The treatment of one Kafka property.
      *
-     * @param harmless regular expression of the values that need no message
-     * @param message follows the name of the property; empty if there is nothing to say
+     * @param harmless a regular expression for the values that cause no warning or refusal
+     * @param message the text after the property name; empty if the property is never reported
      */
     record Rule(Effect effect, String harmless, String message) {
 
@@ -129,19 +138,21 @@ public final class PropertyRules {
 
     private PropertyRules() {}
 
-    /** Whether the table classifies a property, with or without a prefix of Kafka Streams. */
+    /** Whether a property is known, with or without a Kafka Streams client prefix. */
     public static boolean classifies(String name) {
         return RULES.containsKey(bare(name))
                 || SECURITY.contains(bare(name))
                 || FAMILIES.matcher(bare(name)).matches();
     }
 
-    /** Unknown properties are passed: plug-ins read their own. */
+    /** Returns the rule for a property. Unknown properties are passed, because plug-ins may read them. */
     static Rule of(String name) {
         return classifies(name)
                 ? RULES.getOrDefault(bare(name), PASS)
                 : new Rule(
-                        Effect.PASSED, NO_VALUE, "is no property of Kafka's Java clients; only a plug-in can use it");
+                        Effect.PASSED,
+                        NO_VALUE,
+                        "is not a property of Kafka's Java clients; only a plug-in can use it");
     }
 
     static String bare(String name) {

@@ -15,40 +15,39 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** Reads single committed records of a topic by partition and offset. Opens its client when it is needed; used by one thread. */
+/** Fetches individual committed records of a topic by partition and offset. Connects on first use. Not thread-safe. */
 public final class RecordsByOffset implements AutoCloseable {
 
-    /** The record is there or it is not: a broker that is slower than this is taken for one that is away. */
+    /** Only existing offsets are fetched, so a slower broker is treated as unavailable. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final KafkaConfig kafka;
     private final String topic;
 
-    /** What was there when a partition was looked at first. */
+    /** The end offset of each partition when it was first accessed. */
     private final Map<TopicPartition, Long> ends = new HashMap<>();
 
     private @Nullable TopicScan opened;
 
-    /** Names a topic; nothing is opened yet. */
     public RecordsByOffset(KafkaConfig kafka, String topic) {
         this.kafka = Objects.requireNonNull(kafka);
         this.topic = Objects.requireNonNull(topic);
     }
 
     /**
-     * The record at an offset.
+     * Fetches the record at an offset.
      *
-     * @return empty when the topic does not have it, or not any more
-     * @throws KafkaException when Kafka does not answer
+     * @return empty if the topic has no committed record there
+     * @throws KafkaException if Kafka is unreachable
      */
     public Optional<ConsumerRecord<byte[], byte[]>> at(int partition, long offset) {
         return at(partition, new TreeSet<>(List.of(offset))).stream().findFirst();
     }
 
     /**
-     * The records at these offsets; without those that the topic does not have, or not any more.
+     * Fetches the records at the offsets, omitting offsets without a committed record.
      *
-     * @throws KafkaException when Kafka does not answer
+     * @throws KafkaException if Kafka is unreachable
      */
     public List<ConsumerRecord<byte[], byte[]>> at(int partition, SortedSet<Long> offsets) {
         if (opened == null) {
@@ -59,7 +58,7 @@ public final class RecordsByOffset implements AutoCloseable {
         if (!scan.exists(from)) {
             return List.of();
         }
-        // A topic that was created again may be shorter than it was.
+        // The offsets may be past the end if the topic was recreated.
         long end = ends.computeIfAbsent(from, any -> scan.ends(List.of(from)).getOrDefault(from, 0L));
         TreeSet<Long> wanted = new TreeSet<>(offsets.headSet(end));
         List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();

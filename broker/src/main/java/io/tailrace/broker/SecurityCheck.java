@@ -24,7 +24,7 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the login entry and the TLS stores as a client would, without connecting. */
+/** Validates Kafka's SASL and TLS settings by loading the JAAS entry and the key and trust stores, without connecting. */
 final class SecurityCheck {
 
     static final String JAAS = SaslConfigs.SASL_JAAS_CONFIG;
@@ -63,7 +63,10 @@ final class SecurityCheck {
         return problems;
     }
 
-    /** Empty if it cannot be parsed. The parser's message is dropped, because it quotes parts of the password. */
+    /**
+     * Parses the JAAS entry; empty if it is invalid. The parser's message is dropped, because it quotes parts of the
+     * password.
+     */
     static Optional<AppConfigurationEntry> loginEntry(@Nullable Password jaas) {
         try {
             return JaasContext.loadClientContext(jaas == null ? Map.of() : Map.of(JAAS, jaas))
@@ -82,7 +85,7 @@ final class SecurityCheck {
             return problem(
                     JAAS,
                     (jaas == null
-                                    ? "is missing, and security.protocol asks for SASL"
+                                    ? "is missing, and security.protocol requires SASL"
                                     : "is not one permitted JAAS entry with quoted values and a final semicolon")
                             + ". Example: " + EXAMPLE);
         }

@@ -9,15 +9,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The topics of a namespace as they must be.
+ * Lists the Kafka topics that each part of Tailrace needs, with their required settings.
  *
- * <p>Raw topics keep {@code topics.max-message-bytes}: the engine leaves out the payload of a row that does not fit with its headers.
- * Every later topic that carries a row with more headers than it came with takes {@value TopicsConfig#OVERHEAD_BYTES} bytes more, so
- * that what fits the raw topic fits them all. Retry and redelivery topics have no retention: they are trimmed only behind committed
- * offsets, by those who read them.
+ * <p>Raw topics are limited to {@code topics.max-message-bytes}; the engine omits the payload of a larger row. Topics
+ * that carry additional headers allow {@value TopicsConfig#OVERHEAD_BYTES} more bytes, so a record that fits a raw
+ * topic fits them too. Retry and redelivery topics have unlimited retention and are trimmed only below committed
+ * offsets.
  *
- * @param topics the names
- * @param config the sizes
+ * <p>The {@code subscriptions} parameters must not include {@code commands}.
  */
 public record TopicCatalog(Topics topics, TopicsConfig config) {
 
@@ -26,12 +25,12 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
         Objects.requireNonNull(config, "config");
     }
 
-    /** What the engine writes, and what operators' acts on it are written to. */
+    /** Returns the topics that the engine writes, and the operations topic. */
     public List<TopicSpec> engine() {
         return List.of(rawEvents(), rawCommands(), positions(), operations());
     }
 
-    /** What the router reads and writes, destinations aside; {@code subscriptions} without {@code commands}. */
+    /** Returns the topics that the router reads or writes, except destinations. */
     public List<TopicSpec> router(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(rawEvents(), rawCommands(), operations()));
         all.addAll(routerWrites(subscriptions));
@@ -39,8 +38,8 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
     }
 
     /**
-     * What the router writes, destinations and changelogs aside. It can do without none of them: while one cannot be written no row is
-     * taken in.
+     * Returns the topics that the router writes, except destinations and changelogs. The router consumes no rows while
+     * any of them is unwritable.
      */
     public List<TopicSpec> routerWrites(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(commands(), auditFeed()));
@@ -49,7 +48,7 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
         return List.copyOf(all);
     }
 
-    /** What the executor reads and writes, routed events aside; {@code subscriptions} without {@code commands}. */
+    /** Returns the topics that the executor reads or writes, except destinations. */
     public List<TopicSpec> executor(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(commands(), operations()));
         Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream())
@@ -57,7 +56,7 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
         return List.copyOf(all);
     }
 
-    /** Every topic of Tailrace's own; {@code subscriptions} without {@code commands}. */
+    /** Returns the topics of all parts. */
     public List<TopicSpec> all(List<String> subscriptions) {
         return Stream.of(engine(), router(subscriptions), executor(subscriptions))
                 .flatMap(List::stream)
@@ -65,55 +64,58 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
                 .toList();
     }
 
-    /** A topic that routed events go to. Its partition count is its owner's choice, so this is for creating it, not for checking it. */
+    /**
+     * Returns the spec for creating a destination. Do not verify against it: the topic's owner chooses the partition
+     * count.
+     */
     public TopicSpec destination(String topic) {
         return delete(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
-    /** Rows of the outbox. */
+    /** The topic of captured outbox rows. */
     public TopicSpec rawEvents() {
         return delete(topics.rawEvents(), config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
-    /** Command rows and control messages. */
+    /** The topic of captured command rows and control messages. */
     public TopicSpec rawCommands() {
         return delete(topics.rawCommands(), config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
-    /** Commands that are due. */
+    /** The topic of commands that are due. */
     public TopicSpec commands() {
         return delete(topics.commands(), config.rawRetention().toMillis(), config.maxCarriedBytes());
     }
 
-    /** What waits, comes back or is replayed. */
+    /** The topic of a channel's executor replies, replays and notices of waiting rows. */
     public TopicSpec retry(String x) {
         return delete(topics.retry(x), TopicSpec.FOREVER, config.maxCarriedBytes());
     }
 
-    /** Rows of a subscription that are due again. */
+    /** The topic on which the router dispatches a channel's rows again. */
     public TopicSpec redelivery(String x) {
         return delete(topics.redelivery(x), TopicSpec.FOREVER, config.maxCarriedBytes());
     }
 
-    /** Dead letters, partitioned by row id. */
+    /** The topic of a channel's dead letters, partitioned by row id. */
     public TopicSpec deadLetters(String x) {
         return compact(topics.deadLetters(x), Cleanup.COMPACT_DELAYED, config.partitions(), config.maxCarriedBytes())
                 .growable();
     }
 
-    /** Copies of what was delivered. */
+    /** The topic of copies of delivered events. */
     public TopicSpec auditFeed() {
         return delete(topics.auditFeed(), config.rawRetention().toMillis(), config.maxCarriedBytes())
                 .growable();
     }
 
-    /** Positions of the engines. */
+    /** The topic of the engines' WAL positions. */
     public TopicSpec positions() {
         return compact(topics.positions(), Cleanup.COMPACT, 1, config.maxMessageBytes())
                 .growable();
     }
 
-    /** What operators changed. */
+    /** The topic of operator actions and internal state, such as offset checkpoints. */
     public TopicSpec operations() {
         return compact(topics.operations(), Cleanup.COMPACT, 1, config.maxMessageBytes())
                 .growable();

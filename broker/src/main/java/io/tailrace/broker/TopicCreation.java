@@ -31,18 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics on clusters that refuse some topic settings. Refusals are free text, so the accepted settings are found by dry runs. A
- * refused setting is left out if the value that the cluster gives the topic keeps the guarantees. Thread-safe.
+ * Creates Kafka topics, omitting settings that the cluster's policy rejects when that is safe.
+ *
+ * <p>Policy errors are free text, so dry runs find the accepted settings. A setting is omitted only if the cluster's
+ * default keeps the delivery guarantees. A cluster that hides its defaults must accept compaction and {@code
+ * retention.ms}. Thread-safe.
  */
 final class TopicCreation {
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicCreation.class);
 
-    /** Exact classes: errors of rights and replication are subclasses of one of them. */
+    /** Matched by exact class, because authorization and replication errors are subclasses of one of these. */
     private static final Set<Class<?>> REFUSALS =
             Set.of(PolicyViolationException.class, InvalidConfigurationException.class, InvalidRequestException.class);
 
-    /** Settings that this process has reported as left out. */
+    /** Omitted settings that this process has already logged. */
     private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
 
     private final Admin admin;
@@ -53,7 +56,7 @@ final class TopicCreation {
         this.options = options;
     }
 
-    /** As {@link Admin#createTopics}; the result tells only whether each topic was made. */
+    /** Like {@link Admin#createTopics}, but the result reports only success or failure, without metadata. */
     CreateTopicsResult create(Collection<NewTopic> topics) {
         Map<String, KafkaFuture<Void>> first =
                 admin.createTopics(topics, options).values();
@@ -66,7 +69,7 @@ final class TopicCreation {
                 if (failed == null || !isRefusal(failed)) {
                     finish(topic, answer, result);
                 } else {
-                    // The admin client's thread must not wait for its own answers.
+                    // The admin client's thread must not block on its own calls.
                     Daemons.start("tailrace-topic-creation", () -> finish(topic, answer, result));
                 }
             });
@@ -80,7 +83,8 @@ final class TopicCreation {
             KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result) {
         try {
             refusal(answer).ifPresent(refusal -> createWithFewer(topic, refusal));
-            result.complete(new CreateTopicsResult.TopicMetadataAndConfig(new ApiException("not asked for")));
+            result.complete(new CreateTopicsResult.TopicMetadataAndConfig(
+                    new ApiException("topic metadata was not requested")));
         } catch (RuntimeException failed) {
             result.completeExceptionally(failed);
         }
@@ -88,7 +92,7 @@ final class TopicCreation {
 
     private void createWithFewer(NewTopic topic, KafkaException refusal) {
         Set<String> all = new TreeSet<>(topic.configs().keySet());
-        // A policy may also require a setting, so leaving out all is not the only start.
+        // A policy may also require a setting. Try omitting all settings, then all but one, then only one.
         Set<String> leftOut = new TreeSet<>(Stream.of(
                         Stream.of(all),
                         all.stream().map(one -> without(all, one)),
@@ -109,7 +113,8 @@ final class TopicCreation {
             String value = entry == null ? null : entry.value();
             if (!TopicSpec.mayLeaveOut(setting, wanted, value)) {
                 throw new PolicyViolationException(
-                        "the cluster refuses %s=%s (%s), and its own value (%s) could lose or refuse rows. Have the setting allowed%s"
+                        ("the cluster refuses %s=%s (%s), and its own value (%s) could lose or refuse rows. Allow the setting in "
+                                        + "the cluster's policy%s")
                                 .formatted(
                                         setting,
                                         wanted,
@@ -124,7 +129,7 @@ final class TopicCreation {
         leftOut.stream()
                 .filter(REPORTED::add)
                 .forEach(setting -> LOG.warn(
-                        "This cluster refuses the topic setting {}; topics are made with the cluster's own value",
+                        "This cluster refuses the topic setting {}; topics are created with the cluster's default",
                         setting));
     }
 

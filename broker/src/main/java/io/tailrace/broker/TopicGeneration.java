@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts how often a topic was deleted and created again, which restarts its offsets at 0. The operations topic keeps
- * {@code <generation> <topic id>} under {@code generation/<topic>}. Processes that ask at once compute and write the same value.
+ * Counts how often a topic was deleted and recreated, which restarts its offsets at 0. The operations topic stores
+ * {@code <generation> <topic id>} under {@code generation/<topic>}. Concurrent callers compute and write the same
+ * value.
  */
 public final class TopicGeneration {
 
@@ -20,9 +21,9 @@ public final class TopicGeneration {
     private TopicGeneration() {}
 
     /**
-     * The generation of an existing topic, from 0. It is stored before it is returned.
+     * Stores and returns the generation of an existing topic, starting at 0.
      *
-     * @throws org.apache.kafka.common.KafkaException when the cluster cannot be asked
+     * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public static int of(String topic, Admin admin, KafkaConfig kafka, String operationsTopic) {
         OperationsTopic operations = new OperationsTopic(kafka, operationsTopic);

@@ -32,19 +32,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the topics that are missing and verifies the rest: a part that starts on a topic of another shape would lose rows later,
- * without a word. Stateless; every part may call it at the same time for the same topics.
+ * Creates missing Kafka topics and verifies the settings of existing ones. Wrong settings could silently lose rows
+ * later. Stateless; several processes may call it concurrently for the same topics.
  */
 public final class TopicKeeper {
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicKeeper.class);
 
-    /** How long a topic that was just made may stay unknown to the broker that is asked. */
+    /** The maximum wait for a new topic to appear in a broker's metadata. */
     private static final Duration PROPAGATION = Duration.ofSeconds(30);
 
     private static final Duration PROPAGATION_PAUSE = Duration.ofMillis(50);
 
-    /** Settings that were said to be unknown, in this process. */
+    /** Unverifiable settings that this process has already logged. */
     private static final Set<String> UNTOLD = ConcurrentHashMap.newKeySet();
 
     private final Admin admin;
@@ -52,10 +52,9 @@ public final class TopicKeeper {
     private final boolean autoCreate;
 
     /**
-     * Works with an admin client of the caller's, which stays the caller's to close.
-     *
-     * @param bootstrapServers for the commands in messages
-     * @param autoCreate whether missing topics are made; otherwise they are a refusal
+     * @param admin closed by the caller
+     * @param bootstrapServers used in the commands that error messages suggest
+     * @param autoCreate whether to create missing topics instead of refusing to start
      */
     public TopicKeeper(Admin admin, String bootstrapServers, boolean autoCreate) {
         this.admin = Objects.requireNonNull(admin);
@@ -64,21 +63,19 @@ public final class TopicKeeper {
     }
 
     /**
-     * Returns when every topic is there and as it must be.
+     * Ensures that each topic exists and matches its spec.
      *
-     * @throws StartRefused naming every topic that is missing or different, with the command that mends it
-     * @throws KafkaException when the cluster cannot be asked; trying again later may help
+     * @throws StartRefused listing each missing or mismatched topic with the command that fixes it
+     * @throws KafkaException if the cluster is unreachable; a retry may succeed
      */
     public void ensure(Collection<TopicSpec> specs) {
         ensure(specs, List.of());
     }
 
     /**
-     * Returns when every topic is there, and it and those that others make are as they must be.
+     * Like {@link #ensure(Collection)}, with additional topics that are never created here.
      *
-     * @param madeByOthers looked at if they are there
-     * @throws StartRefused naming every topic that is missing or different, with the command that mends it
-     * @throws KafkaException when the cluster cannot be asked; trying again later may help
+     * @param madeByOthers verified only if they exist
      */
     public void ensure(Collection<TopicSpec> specs, Collection<TopicSpec> madeByOthers) {
         List<TopicSpec> all = new ArrayList<>(specs);
@@ -88,7 +85,7 @@ public final class TopicKeeper {
                 specs.stream().filter(spec -> !found.containsKey(spec.name())).toList();
         if (!missing.isEmpty() && !autoCreate) {
             throw new StartRefused(missing.stream()
-                    .map(spec -> "topic %s is missing and topics.auto-create is off. Make it with: %s"
+                    .map(spec -> "topic %s is missing and topics.auto-create is off. Create it with: %s"
                             .formatted(spec.name(), spec.createdBy(bootstrapServers)))
                     .toList());
         }
@@ -107,19 +104,19 @@ public final class TopicKeeper {
         }
     }
 
-    /** Once for each setting: a cluster that does not tell of it today never does. */
+    /** Logs each setting only once, because the set of settings that a cluster reports does not change. */
     private static void sayUntold(List<TopicSpec> specs, Map<String, TopicSpec.Found> found) {
         specs.stream()
                 .filter(spec -> found.containsKey(spec.name()))
                 .flatMap(spec -> spec.untold(Objects.requireNonNull(found.get(spec.name()))).stream())
                 .filter(UNTOLD::add)
                 .forEach(setting -> LOG.warn(
-                        "This cluster does not tell {} of its topics, so it is not checked; see that the cluster itself"
-                                + " keeps records safe",
+                        "This cluster does not report the topic setting {}, so it is not checked. Verify that the cluster's value"
+                                + " cannot lose records",
                         setting));
     }
 
-    /** The ids of those topics that exist, by name. A topic that was deleted and created again has a new id. */
+    /** Returns the ids of the existing topics by name. A recreated topic has a new id. */
     public Map<String, String> ids(Collection<String> names) {
         Map<String, String> ids = new HashMap<>();
         Ask.existing(admin, names)
@@ -127,17 +124,12 @@ public final class TopicKeeper {
         return ids;
     }
 
-    /**
-     * Asks for one topic to be made, and does not wait for it.
-     *
-     * @param patience for the answer
-     * @return how it went; a topic that is there already was not made, and is no error
-     */
+    /** Creates a topic asynchronously. The result also completes normally if the topic already exists. */
     public CompletionStage<Void> make(TopicSpec spec, Duration patience) {
         CompletableFuture<Void> made = new CompletableFuture<>();
         CreateTopicsOptions options = new CreateTopicsOptions()
                 .timeoutMs((int) patience.toMillis())
-                // Told at once where topics may only be made at a limited rate.
+                // Fail at once if the cluster throttles topic creation.
                 .retryOnQuotaViolation(false);
         new TopicCreation(admin, options).create(List.of(spec.toCreate())).all().whenComplete((nothing, failed) -> {
             if (failed == null) {
@@ -154,7 +146,7 @@ public final class TopicKeeper {
 
     private static void sayMade(TopicSpec spec) {
         LOG.info(
-                "Topic made: topic={} partitions={} replication={}",
+                "Topic created: topic={} partitions={} replication={}",
                 spec.name(),
                 spec.partitions(),
                 spec.replication());
@@ -170,13 +162,13 @@ public final class TopicKeeper {
                 Ask.await(Objects.requireNonNull(results.get(spec.name())));
                 sayMade(spec);
             } catch (TopicExistsException another) {
-                // Another part made it between our look and our attempt; it is verified like any other.
-                LOG.debug("Topic {} was made by another part meanwhile", spec.name(), another);
+                // The topic is verified afterwards like any other.
+                LOG.debug("Topic {} was created concurrently by another part", spec.name(), another);
             } catch (KafkaException failed) {
                 if (!Failures.needsOperator(failed)) {
                     throw failed;
                 }
-                refused.add("topic %s cannot be made: %s%s"
+                refused.add("topic %s cannot be created: %s%s"
                         .formatted(spec.name(), failed.getMessage(), grant(failed, "Create", spec.name())));
             }
         }
@@ -194,7 +186,7 @@ public final class TopicKeeper {
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new TimeoutException("topics are still unknown " + PROPAGATION.toSeconds()
-                        + " s after they were made: "
+                        + " s after they were created: "
                         + specs.stream()
                                 .map(TopicSpec::name)
                                 .filter(name -> !found.containsKey(name))
@@ -223,9 +215,9 @@ public final class TopicKeeper {
             } catch (UnknownTopicOrPartitionException missing) {
                 LOG.debug("Topic {} is missing", name, missing);
             } catch (TopicAuthorizationException forbidden) {
-                // No refusal: a part that runs waits until the right is back.
+                // Not a StartRefused: a running part waits until the ACL is restored.
                 throw new TopicAuthorizationException(
-                        "topic %s cannot be looked at: %s%s%s"
+                        "topic %s cannot be described: %s%s%s"
                                 .formatted(
                                         name,
                                         forbidden.getMessage(),
@@ -237,7 +229,7 @@ public final class TopicKeeper {
         return found;
     }
 
-    /** The command that gives a right to the user of this process, where its lack is the error. */
+    /** Returns the command that grants the missing ACL; empty unless the error is an authorization error. */
     private String grant(KafkaException error, String operation, String topic) {
         return error instanceof AuthorizationException
                 ? ". " + KafkaErrors.grant(bootstrapServers, operation, "--topic " + topic)

@@ -19,17 +19,20 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Timer;
 
-/** Reads ranges of offsets without a consumer group. Skips offsets that retention deletes meanwhile. For one thread. */
+/**
+ * Reads offset ranges of Kafka topics without a consumer group. Skips offsets that retention deletes meanwhile. Not
+ * thread-safe.
+ */
 public final class TopicScan implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
     private final KafkaConsumer<byte[], byte[]> consumer;
 
-    /** Reads committed records, unless the further consumer settings say otherwise. */
+    /** Creates a {@code read_committed} consumer, unless the overrides set another isolation level. */
     public TopicScan(KafkaConfig kafka, Map<String, Object> further) {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
-        // The consumer fetches ahead, and does not close before that fetch is answered.
+        // The consumer prefetches, and close() waits for the pending fetch.
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         settings.putAll(further);
@@ -55,22 +58,21 @@ public final class TopicScan implements AutoCloseable {
         return partition.partition() < consumer.partitionsFor(partition.topic()).size();
     }
 
-    /** Where the last read has ended. */
+    /** Returns the offset at which the last read ended. */
     public long position(TopicPartition partition) {
         return consumer.position(partition);
     }
 
-    /** The first retained offsets. */
     public Map<TopicPartition, Long> firsts(Collection<TopicPartition> partitions) {
         return consumer.beginningOffsets(partitions);
     }
 
-    /** The ends of what can be read now. */
+    /** Returns the last stable offsets, or the high watermarks when reading uncommitted records. */
     public Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
         return consumer.endOffsets(partitions);
     }
 
-    /** The offsets at a distance before the ends, or the first retained ones. */
+    /** Returns the offsets at a distance before the ends, but not before the log start. */
     Map<TopicPartition, Long> before(Map<TopicPartition, Long> ends, long distance) {
         Map<TopicPartition, Long> from = new HashMap<>(firsts(ends.keySet()));
         ends.forEach((partition, end) -> from.merge(partition, end - distance, Math::max));
@@ -78,9 +80,9 @@ public final class TopicScan implements AutoCloseable {
     }
 
     /**
-     * Reads at least up to the ends; the last poll may return later records.
+     * Reads at least up to the end offsets; the last poll may return later records.
      *
-     * @throws TimeoutException if no record comes within {@code patience} before an end is reached
+     * @throws TimeoutException if no record arrives within the timeout before an end is reached
      */
     public void read(
             Map<TopicPartition, Long> from,
@@ -91,12 +93,12 @@ public final class TopicScan implements AutoCloseable {
         from.forEach(consumer::seek);
         Timer timer = Time.SYSTEM.timer(patience);
         ends.forEach((partition, end) -> {
-            // A position also passes aborted records and markers, which poll does not return.
+            // The position also advances past aborted records and markers, which poll does not return.
             while (consumer.position(partition) < end) {
                 timer.update();
                 if (timer.isExpired()) {
                     throw new TimeoutException(
-                            "%s was not read to its end at offset %s, nothing has come for %s s: a transaction is open there, or its broker is down"
+                            "%s was not read to its end at offset %s: no record arrived for %s s. A transaction is open, or the broker is down"
                                     .formatted(partition, end, patience.toSeconds()));
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);

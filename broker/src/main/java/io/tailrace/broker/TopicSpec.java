@@ -10,16 +10,13 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One topic as it must be. Partitions and cleanup policy must be exactly so; of replication, in-sync replicas, retention and message
- * size there may be more.
+ * The required configuration of a Kafka topic, used to create it or to verify an existing one.
  *
- * @param name of the topic
- * @param partitions exactly so many
- * @param replication at least so many replicas
- * @param minInsyncReplicas at least so many
- * @param cleanup exactly this policy
- * @param retentionMs of a {@link Cleanup#DELETE} topic, at least so many milliseconds; {@link #FOREVER} keeps all
- * @param maxMessageBytes largest batch that the topic takes, at least so many bytes
+ * <p>The partition count and cleanup policy must match exactly. Replication, in-sync replicas, retention and message
+ * size are minimums.
+ *
+ * @param retentionMs applies only to {@link Cleanup#DELETE}; {@link #FOREVER} for no limit
+ * @param maxMessageBytes the size of the largest batch that the topic must accept
  * @param mayGrow whether more partitions are accepted, because no order depends on their count
  */
 public record TopicSpec(
@@ -32,19 +29,22 @@ public record TopicSpec(
         int maxMessageBytes,
         boolean mayGrow) {
 
-    /** Kafka's word for "no limit". */
+    /** Kafka's value for unlimited retention. */
     public static final long FOREVER = -1;
 
-    /** Seven days: the time that routers have to copy a dead letter which another row's letter has replaced. */
+    /**
+     * Seven days: the time that routers have to copy a dead letter before a newer record with the same key compacts it
+     * away.
+     */
     public static final long COMPACTION_LAG_MS = 604_800_000;
 
-    /** What the broker does with old records. */
+    /** The cleanup policy of a topic. */
     public enum Cleanup {
-        /** Deletes them when they are older than the retention. */
+        /** Deletes records that are older than the retention. */
         DELETE("delete"),
-        /** Keeps the last one of each key. */
+        /** Keeps the latest record of each key. */
         COMPACT("compact"),
-        /** The same after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
+        /** Compacts after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
         COMPACT_DELAYED("compact");
 
         private final String policy;
@@ -59,10 +59,10 @@ public record TopicSpec(
         }
     }
 
-    /** A topic as it is; {@code settings} lacks those of which the cluster does not tell. */
+    /** The actual configuration of a topic. Contains only the settings that the cluster reports. */
     record Found(int partitions, int replication, Map<String, String> settings) {}
 
-    /** One thing that is not as it must be; {@code mendedBy} is a command, or the advice when no command can do it. */
+    /** A topic setting that differs from its required value, with the command or advice that fixes it. */
     record Mismatch(String topic, String setting, String wanted, String found, String mendedBy) {
 
         String message() {
@@ -75,7 +75,7 @@ public record TopicSpec(
         Objects.requireNonNull(cleanup, "cleanup");
     }
 
-    /** With exactly so many partitions. */
+    /** Creates a spec that requires the exact partition count. */
     public TopicSpec(
             String name,
             int partitions,
@@ -87,7 +87,7 @@ public record TopicSpec(
         this(name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, false);
     }
 
-    /** The same, accepting added partitions. */
+    /** Returns a copy that accepts added partitions. */
     TopicSpec growable() {
         return new TopicSpec(
                 name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, true);
@@ -98,8 +98,8 @@ public record TopicSpec(
     }
 
     /**
-     * The settings that the topic is made with. A broker that compresses anew measures a record a second time, and may refuse one that
-     * its client had measured and found small enough.
+     * Returns the settings for a new topic. Compression is left to the producer, because a broker that recompresses may
+     * reject a record that passed the client's size check.
      */
     public Map<String, String> settingsToCreate() {
         Map<String, String> settings = new TreeMap<>(settings());
@@ -110,7 +110,7 @@ public record TopicSpec(
         return settings;
     }
 
-    /** The settings that the topic must have, whatever the defaults of the cluster are. */
+    /** Returns the settings that are verified on an existing topic. */
     Map<String, String> settings() {
         Map<String, String> settings = new TreeMap<>();
         settings.put(TopicConfig.CLEANUP_POLICY_CONFIG, cleanup.policy());
@@ -124,7 +124,7 @@ public record TopicSpec(
         return settings;
     }
 
-    /** The command that makes this topic. */
+    /** Returns the {@code kafka-topics.sh} command that creates this topic. */
     public String createdBy(String bootstrapServers) {
         StringBuilder command = new StringBuilder(
                 "kafka-topics.sh --bootstrap-server %s --create --topic %s --partitions %s --replication-factor %s"
@@ -135,7 +135,7 @@ public record TopicSpec(
         return command.toString();
     }
 
-    /** What is not as it must be, in the order in which one would mend it. */
+    /** Returns the differences from this spec, in the order in which to fix them. */
     List<Mismatch> compare(Found found, String bootstrapServers) {
         List<Mismatch> mismatches = new ArrayList<>();
         if (mayGrow ? found.partitions() < partitions : found.partitions() != partitions) {
@@ -144,10 +144,9 @@ public record TopicSpec(
                     "partitions",
                     Integer.toString(partitions),
                     Integer.toString(found.partitions()),
-                    "The count is chosen once, because another one moves keys to other partitions and breaks their"
-                            + " order: set topics.partitions back to the count of the topics that hold data, or delete"
-                            + " this"
-                            + " topic if it holds none: kafka-topics.sh --bootstrap-server %s --delete --topic %s"
+                    "Changing the count moves keys to other partitions and breaks their order:"
+                            + " set topics.partitions back to the count of the topics that hold data, or delete this"
+                            + " topic if it is empty: kafka-topics.sh --bootstrap-server %s --delete --topic %s"
                                     .formatted(bootstrapServers, name)));
         }
         if (found.replication() < replication) {
@@ -161,21 +160,21 @@ public record TopicSpec(
         }
         settings().forEach((setting, wanted) -> {
             String value = found.settings().get(setting);
-            // What the cluster does not tell cannot be checked, and no command would change it.
+            // A setting that the cluster does not report can be neither checked nor changed.
             if (value != null && !suffices(setting, wanted, value)) {
                 mismatches.add(new Mismatch(
                         name,
                         setting,
                         wanted + (isLeast(setting) ? " or more" : ""),
                         value,
-                        "Mend it with: kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config %s=%s"
+                        "Fix it with: kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config %s=%s"
                                 .formatted(bootstrapServers, name, setting, wanted)));
             }
         });
         return mismatches;
     }
 
-    /** Settings that the topic must have and of which the cluster does not tell. */
+    /** Returns the required settings that the cluster does not report. */
     List<String> untold(Found found) {
         return settings().keySet().stream()
                 .filter(setting -> !found.settings().containsKey(setting))
@@ -183,9 +182,9 @@ public record TopicSpec(
     }
 
     /**
-     * Whether a topic may be made without a setting that the cluster refuses.
+     * Whether a topic may be created without a setting that the cluster rejects.
      *
-     * @param instead what the topic gets then; null if the cluster does not tell
+     * @param instead the value that applies then; null if the cluster does not report it
      */
     static boolean mayLeaveOut(String setting, String wanted, @Nullable String instead) {
         if (instead == null) {
@@ -197,7 +196,7 @@ public record TopicSpec(
         return !isChecked || suffices(setting, wanted, instead);
     }
 
-    /** The end of a sentence that names the key behind a setting; empty if there is none. */
+    /** Returns a message suffix naming the Tailrace key that controls a topic setting; empty if there is none. */
     static String otherFix(String setting, String wanted) {
         return switch (setting) {
             case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> ", or change topics.min-insync-replicas";

@@ -9,16 +9,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** The newest committed records of a topic, as a sample: fewer where markers and aborted records stand among them. */
+/** Reads a sample of the newest committed records of a Kafka topic. */
 public final class TopicTail {
 
     private TopicTail() {}
 
     /**
-     * Reads them, partition by partition; nothing when the topic is missing or empty.
+     * Passes the newest records of each partition to the reader. Reads nothing if the topic is missing.
      *
-     * @param most records, shared out evenly among the partitions
-     * @param patience how long to wait for the next record
+     * @param most divided evenly among the partitions; transaction markers and aborted records count toward it
+     * @param patience the maximum wait for the next record
      */
     public static void read(
             KafkaConfig kafka,

@@ -1,6 +1,6 @@
 /**
- * What every part that talks to Kafka shares: the translation of headers, client settings that keep the promises, the topics as they
- * must be, reading a compacted topic to its end, where a group begins to read, and what an executor commits beside its offsets.
+ * Kafka support shared by the engine, router, executor and operations: client creation and validation, topic
+ * provisioning, topic readers, consumer group offsets and their checkpoints, and error classification.
  */
 @NullMarked
 package io.tailrace.broker;

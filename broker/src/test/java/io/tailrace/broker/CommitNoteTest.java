@@ -26,16 +26,16 @@ class CommitNoteTest {
         assertThat(CommitNote.parse(offset, note.text(CommitNote.MOST_CHARS))).isEqualTo(note);
     }
 
-    /** A broker takes one batch of 1 MiB for all notes of a commit. */
+    /** The metadata of all partitions in a commit must fit one batch of 1 MiB. */
     @Test
-    void theMorePartitionsTheShorterTheNotes() {
+    void lengthLimitShrinksWithPartitionCount() {
         assertThat(CommitNote.charsEach(0)).isEqualTo(CommitNote.MOST_CHARS);
         assertThat(CommitNote.charsEach(100)).isEqualTo(CommitNote.MOST_CHARS);
         assertThat(1000 * CommitNote.charsEach(1000)).isBetween(100_000, 1 << 19);
     }
 
     @Test
-    void whatDoesNotFitIsReadAgainAndWhatDoesIsNot() {
+    void truncationKeepsLeadingOffsetsAndLowersReadOffset() {
         List<Long> firsts =
                 LongStream.range(0, 3000).map(i -> 7 + i * 20_000).boxed().toList();
         CommitNote note = new CommitNote(true, 7, 80_000_000, firsts);
@@ -49,7 +49,7 @@ class CommitNoteTest {
     }
 
     @Test
-    void nothingToSayTakesNoRoomAndNonsenseSaysNothing() {
+    void emptyOrMalformedMetadataYieldsOnlyTheOffset() {
         assertThat(CommitNote.none(5).text(0)).isEqualTo("1f");
         assertThat(new CommitNote(true, 5, 9, List.of(5L)).text(0)).isEqualTo("1o");
         assertThat(CommitNote.parse(5, "1o")).isEqualTo(CommitNote.none(5).owned(true));

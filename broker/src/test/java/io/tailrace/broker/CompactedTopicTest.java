@@ -25,7 +25,7 @@ class CompactedTopicTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
-    void theLastCommittedRecordOfEachKeyIsLive(Stack stack) {
+    void readsLatestCommittedRecordOfEachKey(Stack stack) {
         String topic = stack.createTopic("positions", 2, Map.of("cleanup.policy", "compact"));
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (KafkaProducer<byte[], byte[]> producer = producer(kafka, stack, "a")) {
@@ -51,7 +51,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void someRecordsAreReadAgainByTheirOffsets(Stack stack) {
+    void fetchesCommittedRecordsByOffset(Stack stack) {
         String topic = stack.createTopic("letters", 1, Map.of("cleanup.policy", "compact"));
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (KafkaProducer<byte[], byte[]> producer = producer(kafka, stack, "a")) {
@@ -61,7 +61,7 @@ class CompactedTopicTest {
                 if (n % 10 == 9) {
                     producer.commitTransaction();
                 } else {
-                    producer.flush(); // Otherwise it is never written.
+                    producer.flush(); // An abort discards unsent records.
                     producer.abortTransaction();
                 }
             }
@@ -74,14 +74,14 @@ class CompactedTopicTest {
                     .extracting(record -> new String(record.value(), StandardCharsets.UTF_8))
                     .containsExactly("value-9", "value-19", "value-29");
             assertThat(records.at(0, 0)).as("an aborted record").isEmpty();
-            assertThat(records.at(0, 1_000)).as("behind the end").isEmpty();
+            assertThat(records.at(0, 1_000)).as("past the end").isEmpty();
             assertThat(records.at(7, 0)).as("no such partition").isEmpty();
         }
     }
 
-    /** The segment that is written to is never compacted: old records of a key stand there in great numbers. */
+    /** The active segment is never compacted, so it can hold many superseded records. */
     @Test
-    void oneKeyIsLookedForFromTheEnd(Stack stack) {
+    void findsKeyBySearchingBackwards(Stack stack) {
         String topic = stack.createTopic("backwards", 1, Map.of("cleanup.policy", "compact"));
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (KafkaProducer<byte[], byte[]> producer = producer(kafka, stack, "b")) {
@@ -98,16 +98,18 @@ class CompactedTopicTest {
         assertThat(read.read(Bytes.utf8("busy"), PATIENCE))
                 .get()
                 .satisfies(live -> assertThat(live.value().utf8()).isEqualTo("4999"));
-        assertThat(read.read(Bytes.utf8("early"), PATIENCE)).as("far from it").isPresent();
+        assertThat(read.read(Bytes.utf8("early"), PATIENCE))
+                .as("key far from the end")
+                .isPresent();
         assertThat(read.read(Bytes.utf8("gone"), PATIENCE))
                 .as("deleted at the end")
                 .isEmpty();
         assertThat(read.read(Bytes.utf8("never"), PATIENCE)).isEmpty();
     }
 
-    /** Read to the last stable offset it would miss what was committed behind a transaction that somebody else has open. */
+    /** Stopping at the last stable offset would miss records committed after another producer's open transaction. */
     @Test
-    void whatIsCommittedBehindAnOpenTransactionIsNotMissed(Stack stack) throws Exception {
+    void waitsForOpenTransactionOfAnotherProducer(Stack stack) throws Exception {
         String topic = stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact"));
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (KafkaProducer<byte[], byte[]> other = producer(kafka, stack, "other");
@@ -121,7 +123,7 @@ class CompactedTopicTest {
             CompletableFuture<Map<Bytes, CompactedTopic.Live>> read =
                     CompletableFuture.supplyAsync(() -> new CompactedTopic(kafka, topic).read(PATIENCE));
             assertThat(read.completeOnTimeout(Map.of(), 1, TimeUnit.SECONDS).get())
-                    .as("it waits for the other's transaction to end")
+                    .as("the read waits for the open transaction")
                     .isEmpty();
             other.abortTransaction();
             assertThat(new CompactedTopic(kafka, topic).read(Bytes.utf8("mine"), PATIENCE))
@@ -131,7 +133,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void anEmptyTopicHasNoLiveRecord(Stack stack) {
+    void emptyTopicYieldsNoRecords(Stack stack) {
         String topic = stack.createTopic("empty", 3, Map.of("cleanup.policy", "compact"));
         assertThat(new CompactedTopic(new KafkaConfig(stack.bootstrapServers(), Map.of()), topic).read(PATIENCE))
                 .isEmpty();

@@ -46,7 +46,7 @@ class FailuresTest {
 
     @ParameterizedTest
     @MethodSource("errors")
-    void eachErrorHasItsKindHoweverItIsWrapped(Throwable error, FailureKind kind) {
+    void classifiesPlainAndWrappedErrors(Throwable error, FailureKind kind) {
         for (Throwable thrown :
                 List.of(error, new KafkaException(error), new IllegalStateException(new KafkaException(error)))) {
             assertThat(Failures.kindOf(thrown)).as("%s", thrown).contains(kind);
@@ -54,12 +54,12 @@ class FailuresTest {
     }
 
     @Test
-    void aBugHasNoKind() {
+    void unknownExceptionHasNoKind() {
         assertThat(Failures.kindOf(new IllegalStateException("bug"))).isEmpty();
     }
 
     @Test
-    void anErrorThatIsItsOwnCauseEnds() {
+    void handlesCyclicCauseChain() {
         Exception inner = new Exception("inner");
         Exception outer = new Exception("outer", inner);
         inner.initCause(outer);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The table of crash points of {@link GroupBeginning}, line by line. */
+/** Tests offset initialization at each crash point listed in {@link GroupBeginning}, and restores from checkpoints. */
 @RealParts
 class GroupBeginningTest {
 
@@ -77,26 +77,26 @@ class GroupBeginningTest {
     }
 
     @Test
-    void nothingRememberedAndNoOffsetsBegins() {
-        assertThat(ensure()).as("its first records are gone").containsExactly(zero);
+    void firstStartCommitsEarliestOffsets() {
+        assertThat(ensure()).as("partitions with deleted records").containsExactly(zero);
         assertThat(offsets()).containsOnly(Map.entry(zero, 2L), Map.entry(one, 0L));
         assertThat(memory()).isEqualTo("begun");
         standsAt(zero, 4);
         assertThat(ensure()).isEmpty();
-        assertThat(offsets()).as("it goes on").containsEntry(zero, 4L);
+        assertThat(offsets()).as("offsets after a restart").containsEntry(zero, 4L);
     }
 
     @Test
-    void aKillBetweenTheTwoStatesIsRecovered() {
+    void recoversFromCrashBeforeInitialCommit() {
         remember("beginning");
         ensure();
         assertThat(offsets()).containsOnly(Map.entry(zero, 2L), Map.entry(one, 0L));
         assertThat(memory()).isEqualTo("begun");
     }
 
-    /** The other way round a kill in between would leave offsets of which nobody knows whether they are all there are. */
+    /** In the reverse order, a crash could leave partial offsets that look like lost ones. */
     @Test
-    void thatItBeginsIsRememberedBeforeTheFirstOffset() {
+    void storesStateBeforeCommittingInitialOffsets() {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -107,7 +107,7 @@ class GroupBeginningTest {
                 assertThat(Thread.currentThread().isInterrupted()).isFalse();
             }
             assertThatThrownBy(this::ensure)
-                    .as("nobody alters the offsets of a group that has members")
+                    .as("admin commit for a group with members")
                     .isInstanceOf(UnknownMemberIdException.class);
             assertThat(memory()).isEqualTo("beginning");
             assertThat(offsets()).isEmpty();
@@ -118,7 +118,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void aKillAmongTheFirstOffsetsIsRecovered() {
+    void recoversFromCrashDuringInitialCommit() {
         remember("beginning");
         standsAt(zero, 2);
         trimmedTo(3);
@@ -127,7 +127,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void begunWithoutAnOffsetRefuses() {
+    void refusesMissingOffsetAfterInitialization() {
         remember("begun");
         standsAt(zero, 3);
         assertThatThrownBy(this::ensure)
@@ -137,24 +137,24 @@ class GroupBeginningTest {
     }
 
     @Test
-    void anOffsetOutOfRangeRefuses() {
+    void refusesOffsetOutOfRange() {
         ensure();
         trimmedTo(4);
         assertThatThrownBy(this::ensure)
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContainingAll(
                         group,
-                        "stands at 2 of " + zero,
+                        "is at offset 2 of " + zero,
                         "holds 4 to 5",
-                        "up to 2 records, 2 to 3, are gone unread",
+                        "up to 2 records, 2 to 3, were deleted unread",
                         "--to-offset 4");
         standsAt(zero, 6);
-        assertThatThrownBy(this::ensure).isInstanceOf(StartRefused.class).hasMessageContaining("stands at 6");
+        assertThatThrownBy(this::ensure).isInstanceOf(StartRefused.class).hasMessageContaining("is at offset 6");
     }
 
-    /** Only where every record is written in a transaction, and so followed by a marker, is the one offset that is gone no record's. */
+    /** A single deleted offset counts as a marker only if all records of the topic are transactional. */
     @Test
-    void anOffsetWhoseMarkerIsGoneGoesOn() {
+    void acceptsOffsetAtDeletedTransactionMarker() {
         ensure();
         trimmedTo(3);
         assertThatThrownBy(this::ensure)
@@ -169,7 +169,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void aDeletedRecordIsNotTakenForAMarker() {
+    void doesNotMistakeDeletedRecordForMarker() {
         ensure();
         Map<String, Object> settings = ClientSettings.producer(kafka);
         settings.put("transactional.id", group);
@@ -194,7 +194,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void offsetsWithoutAMemoryGoOn() {
+    void acceptsCompleteOffsetsWithoutStoredState() {
         standsAt(zero, 4);
         assertThatThrownBy(this::ensure).isInstanceOf(StartRefused.class).hasMessageContaining(one.toString());
         standsAt(one, 0);
@@ -203,9 +203,9 @@ class GroupBeginningTest {
         assertThat(memory()).isEqualTo("begun");
     }
 
-    /** Two that start for the first time at once: the late one writes over the memory of one that already reads. */
+    /** Two members start concurrently, and the late one overwrites the stored state while the other already consumes. */
     @Test
-    void aLateBeginnerTakesNothingBack() {
+    void lateInitializerDoesNotRewindOffsets() {
         ensure();
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
@@ -226,7 +226,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void anOlderCheckpointIsRestoredAndKeepsFinishedRows() {
+    void restoresOlderCheckpointAndKeepsFinishedRows() {
         ensure();
         OffsetCheckpoint checkpoint = new OffsetCheckpoint(config(), group);
         standsAt(zero, 3);
@@ -246,7 +246,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void aCheckpointThatMayBeOlderThanFinishedRowsIsNotRestored() {
+    void doesNotRestoreCheckpointIfFinishedRowsMayBePurged() {
         ensure();
         Ask.await(admin.deleteConsumerGroups(List.of(group)).all());
         Duration minute = Duration.ofMinutes(1);
@@ -257,7 +257,7 @@ class GroupBeginningTest {
     }
 
     @Test
-    void aRouterWithoutJournalIsNotRestored() {
+    void doesNotRestoreRouterOffsetsWithoutJournal() {
         group = config().namespace().routerApplicationId();
         ensure();
         Ask.await(admin.deleteConsumerGroups(List.of(group)).all());

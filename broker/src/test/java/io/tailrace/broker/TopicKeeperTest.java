@@ -25,7 +25,7 @@ class TopicKeeperTest {
     private static final TopicsConfig CONFIG = new TopicsConfig(3, 1, 1, true, 1_048_576, Duration.ofDays(14));
 
     @Test
-    void missingTopicsAreMadeAsSpecifiedEvenByManyAtOnce(Stack stack) throws Exception {
+    void concurrentCallersCreateMissingTopics(Stack stack) throws Exception {
         TopicCatalog catalog = catalog(stack);
         List<TopicSpec> specs = catalog.all(List.of("billing"));
         ExecutorService parts = Executors.newFixedThreadPool(3);
@@ -37,7 +37,7 @@ class TopicKeeperTest {
             for (Future<?> one : ensured) {
                 one.get();
             }
-            // Whoever looks again finds nothing to do and nothing to complain of.
+            // The created topics pass verification.
             keeper(admin, stack, false).ensure(specs);
         } finally {
             parts.shutdownNow();
@@ -48,7 +48,7 @@ class TopicKeeperTest {
     }
 
     @Test
-    void withoutAutoCreateEachMissingTopicIsNamedWithItsCommand(Stack stack) {
+    void reportsCreateCommandsWhenAutoCreateIsOff(Stack stack) {
         TopicCatalog catalog = catalog(stack);
         try (Admin admin = stack.admin()) {
             assertThatThrownBy(() -> keeper(admin, stack, false).ensure(catalog.engine()))
@@ -61,7 +61,7 @@ class TopicKeeperTest {
     }
 
     @Test
-    void aTopicOfAnotherShapeIsRefusedWithWhatMendsIt(Stack stack) {
+    void refusesMismatchedTopicAndSuggestsFix(Stack stack) {
         TopicCatalog catalog = catalog(stack);
         stack.createTopic("raw.events", 5, Map.of("retention.ms", "3600000", "cleanup.policy", "compact"));
         try (Admin admin = stack.admin()) {
@@ -75,14 +75,14 @@ class TopicKeeperTest {
     }
 
     @Test
-    void aTopicThatNoWaitingWouldMakeIsRefusedInTheWordsOfKafka(Stack stack) {
+    void refusesCollidingTopicNameWithKafkaMessage(Stack stack) {
         String dotted = stack.createTopic("a.b", 1);
         TopicCatalog catalog = catalog(stack);
         try (Admin admin = stack.admin()) {
             assertThatThrownBy(() ->
                             keeper(admin, stack, true).ensure(List.of(catalog.destination(stack.namespace() + ".a_b"))))
                     .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("cannot be made")
+                    .hasMessageContaining("cannot be created")
                     .hasMessageContaining(dotted);
         }
     }

@@ -20,20 +20,20 @@ class TopicSpecTest {
             new Topics(new Namespace("shop")), new TopicsConfig(12, 3, 2, true, 1_048_576, Duration.ofDays(14)));
 
     @Test
-    void aTopicAsSpecifiedHasNoMismatch() {
+    void matchingTopicHasNoMismatch() {
         for (TopicSpec spec : catalog.all(List.of("billing"))) {
             assertThat(spec.compare(asSpecified(spec), SERVERS)).as(spec.name()).isEmpty();
         }
     }
 
     @Test
-    void theCommandThatCreatesATopicIsTheSameInEveryLocale() throws Exception {
+    void createCommandIsLocaleIndependent() throws Exception {
         assertThat(PersianLocale.during(() -> catalog.rawEvents().createdBy(SERVERS)))
                 .contains("--partitions 12 --replication-factor 3");
     }
 
     @Test
-    void moreThanAskedForIsFine() {
+    void acceptsValuesAboveMinimum() {
         TopicSpec spec = catalog.rawEvents();
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.put("retention.ms", "-1");
@@ -43,7 +43,7 @@ class TopicSpecTest {
     }
 
     @Test
-    void everyDifferenceIsNamedWithWhatMendsIt() {
+    void reportsEachMismatchWithFix() {
         TopicSpec spec = catalog.rawEvents();
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.put("cleanup.policy", "compact");
@@ -58,15 +58,15 @@ class TopicSpecTest {
         assertThat(messages.get(0)).startsWith("topic shop.raw.events: partitions must be 12, is 6.");
         assertThat(messages)
                 .anySatisfy(message -> assertThat(message)
-                        .isEqualTo("topic shop.raw.events: retention.ms must be 1209600000 or more, is 86400000."
-                                + " Mend it with: kafka-configs.sh --bootstrap-server kafka:9092 --alter"
-                                + " --entity-type topics --entity-name shop.raw.events --add-config"
-                                + " retention.ms=1209600000"));
+                        .isEqualTo(
+                                "topic shop.raw.events: retention.ms must be 1209600000 or more, is 86400000. Fix it with: "
+                                        + "kafka-configs.sh --bootstrap-server kafka:9092 --alter --entity-type topics --entity-name "
+                                        + "shop.raw.events --add-config retention.ms=1209600000"));
     }
 
-    /** Redpanda takes some settings when a topic is made, and does not answer for them afterwards. */
+    /** Redpanda accepts some settings at creation but does not report them afterwards. */
     @Test
-    void aSettingOfWhichTheClusterDoesNotTellIsNoMismatch() {
+    void unreportedSettingIsNotAMismatch() {
         TopicSpec spec = catalog.rawEvents();
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.remove("min.insync.replicas");
@@ -77,7 +77,7 @@ class TopicSpecTest {
     }
 
     @Test
-    void aTopicThatMustKeepAllDoesNotTakeALimit() {
+    void retryTopicRequiresUnlimitedRetention() {
         TopicSpec spec = catalog.retry("commands");
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.put("retention.ms", "999999999999");
@@ -87,7 +87,7 @@ class TopicSpecTest {
     }
 
     @Test
-    void whatFitsTheRawTopicFitsEveryTopicBehindIt() {
+    void downstreamTopicsAllowLargerRecordsThanRawTopics() {
         int raw = catalog.rawEvents().maxMessageBytes();
         assertThat(catalog.router(List.of("billing")))
                 .filteredOn(
@@ -96,7 +96,7 @@ class TopicSpecTest {
     }
 
     @Test
-    void aDeadLetterTopicIsCompactedAndCreatedSo() {
+    void deadLetterTopicIsCreatedCompacted() {
         assertThat(catalog.deadLetters("events").createdBy(SERVERS))
                 .isEqualTo("kafka-topics.sh --bootstrap-server kafka:9092 --create --topic shop.events.dlq --partitions"
                         + " 12 --replication-factor 3 --config cleanup.policy=compact --config"

@@ -213,14 +213,14 @@ class RefusalTest {
                         config.router(),
                         config.executor(),
                         config.http()),
-                "raw.events is missing and topics.auto-create is off. Make it with: kafka-topics.sh",
+                "raw.events is missing and topics.auto-create is off. Create it with: kafka-topics.sh",
                 "positions is missing");
         stack.createTopic("raw.events", 2, Map.of("retention.ms", "60000"));
         stack.createTopic("positions", 1, Map.of("cleanup.policy", "delete"));
         assertRefused(
                 stack,
                 "raw.events: partitions must be 3, is 2",
-                "raw.events: retention.ms must be 1209600000 or more, is 60000. Mend it with: kafka-configs.sh",
+                "raw.events: retention.ms must be 1209600000 or more, is 60000. Fix it with: kafka-configs.sh",
                 "positions: cleanup.policy must be compact, is delete");
     }
 

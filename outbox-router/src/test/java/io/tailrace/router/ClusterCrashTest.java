@@ -31,17 +31,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The only broker there is and the router are killed together, while the router has a transaction open. */
+/** Tests exactly-once routing when the only broker and the router are killed together during a transaction. */
 class ClusterCrashTest {
 
-    /** How often; more for whoever doubts it. */
     private static final int KILLS = Integer.getInteger("tailrace.crash.kills", 2);
 
-    /** Settings of the broker, {@code name=value,…}: to see what they do. */
+    /** Additional broker settings for experiments, as {@code name=value,…}. */
     private static final String BROKER = System.getProperty("tailrace.crash.broker", "");
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);
-    /** At least, before each kill. */
+    /** The minimum number of rows written before each kill. */
     private static final int ROWS = 4_000;
 
     private static final String NAMESPACE = "crash";
@@ -53,7 +52,7 @@ class ClusterCrashTest {
     @Test
     @Timeout(1_800)
     @Tag("ci")
-    void noRoutedEventIsMissingOrDoubledWhenBrokerAndRouterAreKilledTogether() {
+    void noEventIsLostOrDuplicatedWhenBrokerAndRouterAreKilled() {
         long seed = System.nanoTime();
         Random random = new Random(seed);
         List<History.Row> rows = new ArrayList<>();
@@ -64,7 +63,7 @@ class ClusterCrashTest {
             for (int kill = 0; kill < KILLS; kill++) {
                 int before = rows.size();
                 ChildJvm running = router;
-                // A router that has nothing left to do has no transaction: rows come until one was caught.
+                // An idle router has no transaction, so keep writing until it is suspended inside one.
                 AtomicBoolean caught = new AtomicBoolean();
                 CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(broker, random, rows, caught));
                 try {
@@ -92,7 +91,7 @@ class ClusterCrashTest {
         }
     }
 
-    /** The router stands still, alive for nobody but the broker, with records out that it has not committed. */
+    /** Suspends the router process at a moment when it has uncommitted records on the broker. */
     private static void stopWithAnOpenTransaction(BrokerProcess broker, ChildJvm router, int visible) {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
             await().atMost(PATIENCE).until(() -> end(admin, IsolationLevel.READ_COMMITTED) >= visible);
@@ -114,7 +113,7 @@ class ClusterCrashTest {
         return end(admin, IsolationLevel.READ_UNCOMMITTED) > end(admin, IsolationLevel.READ_COMMITTED);
     }
 
-    /** Of all partitions of the destination together; 0 before it is there. */
+    /** Returns the sum of the destination's end offsets; 0 if the topic does not exist yet. */
     private static long end(Admin admin, IsolationLevel isolation) {
         try {
             if (!admin.listTopics().names().get().contains(DESTINATION)) {

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two brokers: one has the rows, the other the coordinators of groups and transactions, and goes away. */
+/**
+ * Tests the router while the broker with the group and transaction coordinators is down and the broker with the data
+ * stays up.
+ */
 class CoordinatorLostTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);
@@ -37,11 +40,11 @@ class CoordinatorLostTest {
 
     @Test
     @Tag("ci")
-    void whileTheCoordinatorsAreAwayNothingIsUsedAndAllGoesOnWhenTheyAreBack() throws Exception {
+    void resumesAfterCoordinatorOutageWithoutUsingAttempts() throws Exception {
         List<History.Row> rows = new ArrayList<>();
         try (EmbeddedBroker ofRows = EmbeddedBroker.builder().start()) {
             String servers = ofRows.bootstrapServers();
-            // What is made now is on the first broker.
+            // Topics created now are placed on the first broker.
             createDestination(servers);
             try (OutboxRouter router = RouterChild.router(NS, servers, state)) {
                 router.start();
@@ -125,7 +128,7 @@ class CoordinatorLostTest {
         }
     }
 
-    /** Those that a broker leads; 0 stands for all. */
+    /** Returns the partitions that the given broker leads, or all partitions for leader 0. */
     private static List<TopicPartition> partitions(Admin admin, List<String> topics, int leader) throws Exception {
         List<TopicPartition> found = new ArrayList<>();
         admin.describeTopics(topics).allTopicNames().get().forEach((topic, description) -> {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rows that are given up without a failure of their own, on a real broker. */
+/** Tests dead letters caused by lane overflow and by router bugs, on a real broker. */
 @RealParts
 class DeadLettersOnABrokerTest {
 
@@ -34,7 +34,7 @@ class DeadLettersOnABrokerTest {
     Path state;
 
     @Test
-    void aLaneThatIsTooLongAndABugAtATimerCostOneRowEachAndTheirKeysGoOn(Stack stack) {
+    void laneOverflowAndTimerErrorEachDeadLetterOneRow(Stack stack) {
         String ns = stack.namespace();
         BuggyClock clock = new BuggyClock();
         RetryPolicy slow = new RetryPolicy(PATIENCE.multipliedBy(2), PATIENCE.multipliedBy(2), 2);
@@ -68,7 +68,7 @@ class DeadLettersOnABrokerTest {
         }
     }
 
-    /** Rows of one key behind one without a route. */
+    /** Writes an unroutable event, followed by routable events with the same key. */
     private static void writeBehind(RawTopics raw, String head, String key, int count, List<History.Row> rows) {
         raw.event(head, "stock.counted", key);
         for (int i = 0; i < count; i++) {
@@ -87,7 +87,7 @@ class DeadLettersOnABrokerTest {
         assertThat(TopicReader.text(letter.value())).isEqualTo("{\"id\":\"" + row + "\"}");
     }
 
-    /** Throws once, at the first event that is tried again by a timer. */
+    /** A clock that throws once, during the first timer-driven retry of an event. */
     private static final class BuggyClock extends Clock {
 
         private volatile @Nullable RuntimeException bug;
@@ -120,7 +120,7 @@ class DeadLettersOnABrokerTest {
         }
     }
 
-    /** Destinations are made when the first row asks for them. */
+    /** Waits for the topic first, because destinations are created on first use. */
     private static List<ConsumerRecord<byte[], byte[]>> awaitCount(Stack stack, int count, String topic) {
         await().atMost(PATIENCE).until(() -> stack.topics().contains(topic));
         return stack.reader().awaitCount(count, PATIENCE, topic);

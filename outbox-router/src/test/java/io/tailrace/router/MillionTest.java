@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A million rows that wait, in a router with half a gigabyte of heap: what waits is on disk. {@code mvn -Plong}; prints its figures.
+ * Tests that a router with a 512 MiB heap keeps a million waiting rows on disk. Runs with {@code mvn -Plong} and prints
+ * its measurements.
  */
 @Tag("long")
 class MillionTest {
@@ -42,7 +43,7 @@ class MillionTest {
     private static final int TIMED = 5_000;
     private static final Duration PATIENCE = Duration.ofMinutes(20);
 
-    /** What the heap may hold beyond the empty router's, with a million rows or without. */
+    /** The allowed heap growth over an empty router. */
     private static final long FLAT_MEBIBYTES = 128;
 
     private static final Pattern USED =
@@ -56,7 +57,7 @@ class MillionTest {
 
     @Test
     @Timeout(3_600)
-    void aMillionScheduledCommandsWaitOnDiskAndFireInTime() throws Exception {
+    void millionScheduledCommandsUseBoundedHeapAndNeverFireEarly() throws Exception {
         try (BrokerProcess broker = BrokerProcess.start(directory.resolve("broker"), Map.of());
                 Far far = new Far(broker, "scheduled.commands")) {
             Instant faraway = Instant.now().plus(Duration.ofDays(30));
@@ -77,7 +78,7 @@ class MillionTest {
                 far.awaitCount(1, PATIENCE);
                 print("scheduled %,d commands in %,d ms", ROWS, millisSince(began));
                 long full = heapAfterGc(router);
-                print("heap after GC: %d MiB empty, %d MiB with %,d commands that wait (-Xmx512m)", empty, full, ROWS);
+                print("heap after GC: %d MiB empty, %d MiB with %,d waiting commands (-Xmx512m)", empty, full, ROWS);
                 assertThat(full - empty).isLessThan(FLAT_MEBIBYTES);
                 lateness(raw, far, "before the restart");
                 long stopped = System.nanoTime();
@@ -91,12 +92,12 @@ class MillionTest {
 
     @Test
     @Timeout(3_600)
-    void aMillionParkedRowsWaitOnDiskAndDrainInOrder() throws Exception {
+    void millionWaitingEventsUseBoundedHeapAndDrainInOrder() throws Exception {
         String destination = "parked.events.sales";
         try (BrokerProcess broker = BrokerProcess.start(directory.resolve("broker"), Map.of());
                 Far far = new Far(broker, destination)) {
             try (ChildJvm maker = router("parked", broker, true)) {
-                // Makes its own topics, and would make the destination as well.
+                // This run only creates the internal topics. It would also create the destination if it saw a row.
                 maker.awaitLine("Router is READY", PATIENCE);
                 maker.kill();
             }
@@ -112,18 +113,18 @@ class MillionTest {
                         }
                     });
                 }
-                // A command behind them in its own topic says nothing of the events: ask the group.
+                // A marker command would use another topic, so check the group's offsets instead.
                 awaitRead(broker, "parked", ROWS);
-                print("parked %,d rows of 100 keys in %,d ms", ROWS, millisSince(began));
+                print("queued %,d rows of 100 keys in %,d ms", ROWS, millisSince(began));
                 long full = heapAfterGc(router);
-                print("heap after GC: %d MiB empty, %d MiB with %,d parked rows (-Xmx512m)", empty, full, ROWS);
+                print("heap after GC: %d MiB empty, %d MiB with %,d waiting rows (-Xmx512m)", empty, full, ROWS);
                 assertThat(full - empty).isLessThan(FLAT_MEBIBYTES);
                 router.kill();
             }
             long restart = System.nanoTime();
             try (ChildJvm router = router("parked", broker, false)) {
                 router.awaitLine("Router is READY", PATIENCE);
-                print("killed and running again with %,d parked rows after %,d ms", ROWS, millisSince(restart));
+                print("killed and running again with %,d waiting rows after %,d ms", ROWS, millisSince(restart));
                 try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
                     admin.createTopics(List.of(new NewTopic(destination, RouterChild.PARTITIONS, (short) 1)))
                             .all()
@@ -134,9 +135,7 @@ class MillionTest {
                 print(
                         "drained %,d rows in %,d ms; heap after GC %d MiB",
                         ROWS, millisSince(began), heapAfterGc(router));
-                assertThat(far.outOfOrder)
-                        .as("rows behind newer ones of their key")
-                        .isZero();
+                assertThat(far.outOfOrder).as("rows delivered out of key order").isZero();
             }
         }
     }
@@ -158,7 +157,7 @@ class MillionTest {
         }
     }
 
-    /** Commands due at instants of their own over ten seconds, among a million that are not. */
+    /** Measures the lateness of commands that fall due at random times within ten seconds. */
     private void lateness(RawTopics raw, Far far, String when) {
         Instant start = Instant.now().plusSeconds(10);
         raw.commit(() -> {
@@ -169,7 +168,7 @@ class MillionTest {
         List<Long> late = far.lateness(TIMED, PATIENCE);
         late.sort(null);
         print(
-                "fired %,d timers %s: lateness p50 %d ms, p99 %d ms, most %d ms, least %d ms",
+                "fired %,d timers %s: lateness p50 %d ms, p99 %d ms, max %d ms, min %d ms",
                 TIMED, when, late.get(TIMED / 2), late.get(TIMED * 99 / 100), late.get(TIMED - 1), late.get(0));
         assertThat(late.get(0)).as("never early").isNotNegative();
     }
@@ -196,7 +195,7 @@ class MillionTest {
                 var offsets = admin.listConsumerGroupOffsets(namespace + ".router")
                         .partitionsToOffsetAndMetadata()
                         .get();
-                // A marker of each transaction stands among them in each partition.
+                // Transaction markers also use offsets.
                 long read = offsets.entrySet().stream()
                         .filter(each -> each.getKey().topic().equals(namespace + ".raw.events"))
                         .mapToLong(each -> each.getValue().offset())
@@ -208,7 +207,7 @@ class MillionTest {
         }
     }
 
-    /** In MiB. */
+    /** Returns the used heap in MiB. */
     private static long heapAfterGc(ChildJvm router) throws IOException, InterruptedException {
         jcmd(router, "GC.run");
         Matcher used = USED.matcher(jcmd(router, "GC.heap_info"));
@@ -216,7 +215,9 @@ class MillionTest {
         while (used.find()) {
             kibibytes += Long.parseLong(used.group(1));
         }
-        assertThat(kibibytes).as("the serial collector's words").isPositive();
+        assertThat(kibibytes)
+                .as("heap use parsed from the serial collector's output")
+                .isPositive();
         return kibibytes >> 10;
     }
 
@@ -240,7 +241,7 @@ class MillionTest {
         return (System.nanoTime() - nanos) / 1_000_000;
     }
 
-    /** Reads a topic to which much goes: counts, and keeps the last row of each key. */
+    /** Consumes a large topic and tracks count, key order and lateness without keeping the records. */
     private static final class Far implements AutoCloseable {
 
         private final KafkaConsumer<byte[], byte[]> consumer;
@@ -304,7 +305,7 @@ class MillionTest {
                 String id = String.valueOf(TopicReader.header(record, HeaderName.CE_ID.key()));
                 String due = TopicReader.header(record, HeaderName.NOT_BEFORE.key());
                 if (id.startsWith("t") && due != null) {
-                    // The router stamps the record with the instant at which it sent it.
+                    // The record timestamp is the router's send time.
                     late.add(record.timestamp() - Long.parseLong(due));
                 }
                 if (due == null) {

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An outage is not a failure: each lasts longer than the whole retry budget, uses no attempt and parks no row; health and a metric
- * name the culprit, and when it is over all goes on by itself.
+ * Tests that the router outlasts broker and topic outages without using attempts or writing dead letters. Each outage
+ * exceeds the retry budget, and health and metrics must report its cause.
  */
 @RealParts
 class OutagesTest {
@@ -48,7 +48,7 @@ class OutagesTest {
     Path state;
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    /** By topic, what must be there in the end and nothing else. */
+    /** The exact rows expected in each topic. */
     private final Map<String, List<History.Row>> expected = new HashMap<>();
 
     private Stack stack;
@@ -68,7 +68,7 @@ class OutagesTest {
             new TopicKeeper(admin, stack.bootstrapServers(), true)
                     .ensure(catalog().router(List.of()));
         }
-        // The broker never waits for more replicas than a partition has, and neither must we.
+        // The broker caps min.insync.replicas at the replica count, and the router must do the same.
         stack.createTopic("to.good", 3, Map.of("min.insync.replicas", "2"));
         stack.createTopic("to.deleted", 3);
         stack.createTopic("to.forbidden", 3);
@@ -83,7 +83,7 @@ class OutagesTest {
     }
 
     @Test
-    void brokerAwayThenDeadLettersUnwritableThenTwoDestinationsDownThenAuditFeedDeleted() throws Exception {
+    void recoversFromBrokerAndTopicOutagesWithoutUsingAttempts() throws Exception {
         write("to.good", "to.deleted", "to.forbidden");
         awaitAll();
 
@@ -138,7 +138,7 @@ class OutagesTest {
         write("to.good");
         lastLongerThanTheBudget();
         assertThat(stack.reader().read(ns + ".to.good"))
-                .as("nothing is taken in")
+                .as("no rows are routed while paused")
                 .hasSize(before);
         try (Admin admin = stack.admin()) {
             new TopicKeeper(admin, stack.bootstrapServers(), true)
@@ -149,7 +149,7 @@ class OutagesTest {
         assertThat(registry.find("tailrace.router.topic.down").gauges()).isEmpty();
     }
 
-    /** Rows with keys, none of them of two destinations, and without. */
+    /** Writes keyed and unkeyed events. No key is shared between destinations. */
     private void write(String... names) {
         try (RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
             raw.commit(() -> {
@@ -165,7 +165,7 @@ class OutagesTest {
         }
     }
 
-    /** A row for the dead letters, whatever is down, and one behind it. */
+    /** Writes an invalid event, followed by a valid one with the same key. */
     private void writePoison() {
         try (RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
             raw.commit(() -> {
@@ -212,7 +212,7 @@ class OutagesTest {
         assertThat(registry.find("tailrace.router.retried").counters())
                 .allSatisfy(counter -> assertThat(counter.count()).isZero());
         assertThat(registry.get("tailrace.router.attempts").summary().totalAmount())
-                .as("attempts, of which each dead letter used its one")
+                .as("one attempt per dead letter")
                 .isEqualTo(deadLetters);
     }
 

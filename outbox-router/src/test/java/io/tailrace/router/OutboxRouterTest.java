@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The router on a real broker, seen by a reader of committed records. */
+/** Tests the router on a real broker by reading its committed output. */
 @RealParts
 class OutboxRouterTest {
 
@@ -46,9 +46,9 @@ class OutboxRouterTest {
     Path state;
 
     @Test
-    void aPoisonedKeyWaitsAndIsParkedWhileAllOthersFlowAndCommandsComeWhenTheyAreDue(Stack stack) {
+    void unroutableEventBlocksOnlyItsKeyAndCommandsAreDispatchedWhenDue(Stack stack) {
         String ns = stack.namespace();
-        // Long enough that a busy machine gets everything else through meanwhile.
+        // Long enough for a busy machine to route all other rows before the retry.
         RetryPolicy slow = new RetryPolicy(Duration.ofSeconds(5), Duration.ofSeconds(10), 2);
         OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state, slow, true);
         router.start();
@@ -76,7 +76,7 @@ class OutboxRouterTest {
             List<ConsumerRecord<byte[], byte[]>> dead = awaitCount(stack, 1, ns + ".events.dlq");
             assertThat(ids(dead)).containsExactly("poison");
             assertThat(TopicReader.header(dead.get(0), "tailrace-reason")).isEqualTo("no-route");
-            // Those that follow the poison came after its death, those of other keys did not wait for it.
+            // Rows of the blocked key are delivered after the dead letter, and all others before it.
             long death = dead.get(0).timestamp();
             assertThat(times(routed, key -> key.equals("k0"))).hasSize(25).allMatch(time -> time >= death);
             assertThat(times(routed, key -> !key.equals("k0"))).hasSize(476).allMatch(time -> time < death);
@@ -92,7 +92,7 @@ class OutboxRouterTest {
 
     @Test
     @Tag("ci")
-    void killedMidStreamAgainAndAgainItLosesNothingDoublesNothingAndKeepsTheOrderOfEachKey(Stack stack) {
+    void repeatedKillsCauseNoLossDuplicatesOrReordering(Stack stack) {
         String ns = stack.namespace();
         long seed = System.nanoTime();
         Random random = new Random(seed);
@@ -102,7 +102,7 @@ class OutboxRouterTest {
         try (RawTopics raw = new RawTopics(stack.bootstrapServers(), awaitTopics(stack))) {
             for (int kill = 0; kill < 3; kill++) {
                 child.kill();
-                // While it is dead, so that it comes back to thousands of rows and is killed among them.
+                // Write a backlog while the router is down, so that the next kill interrupts processing.
                 int visible = rows.size();
                 written += writeRows(raw, random, rows, written);
                 child = child(stack);
@@ -119,7 +119,7 @@ class OutboxRouterTest {
         }
     }
 
-    /** Some hundred to a transaction, one in two hundred without a route. */
+    /** Writes 400 events per transaction. About one in 200 has no route. */
     private static int writeRows(RawTopics raw, Random random, List<History.Row> rows, int first) {
         int count = 8_000;
         for (int from = first; from < first + count; from += 400) {
@@ -137,7 +137,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    void rowsOfADestinationThatIsMissingWaitWhileOthersFlowAndReadinessNamesIt(Stack stack) throws Exception {
+    void missingDestinationBlocksOnlyItsRowsAndAppearsInHealth(Stack stack) throws Exception {
         String ns = stack.namespace();
         try (OutboxRouter first = RouterChild.router(ns, stack.bootstrapServers(), state)) {
             first.start();
@@ -179,7 +179,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    void aTopicThatKafkaDoesNotMakeBesideAnotherHoldsUpItsOwnRowsOnly(Stack stack) {
+    void collidingTopicNameBlocksOnlyItsRows(Stack stack) {
         String ns = stack.namespace();
         OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
         router.start();
@@ -200,14 +200,14 @@ class OutboxRouterTest {
     }
 
     @Test
-    void aRowThatIsLargerThanTheRouterMayWriteGoesOnWithoutItsPayload(Stack stack) throws Exception {
+    void omitsPayloadOfRowAboveRouterSizeLimit(Stack stack) throws Exception {
         String ns = stack.namespace();
         OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router;
                 RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            // As an engine that was started anew before the router was.
+            // Simulate an engine that was restarted with a higher limit before the router.
             raise(stack, ns + ".raw.events", ns + ".raw.commands");
             String large = "x".repeat(3 << 20);
             raw.commit(() -> {
@@ -247,7 +247,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    void anOutageLongerThanTheWholeRetryBudgetUsesNoAttemptAndEndsByItself(Stack stack) throws Exception {
+    void recoversFromLongBrokerOutageWithoutUsingAttempts(Stack stack) throws Exception {
         String ns = stack.namespace();
         OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
         router.start();
@@ -281,7 +281,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    void anIdleRouterCommitsNothing(Stack stack) throws Exception {
+    void idleRouterCommitsNothing(Stack stack) throws Exception {
         String ns = stack.namespace();
         OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
         router.start();
@@ -303,7 +303,7 @@ class OutboxRouterTest {
         }
     }
 
-    /** How many records the topic of committed offsets has ever had. */
+    /** Returns the total number of records ever written to {@code __consumer_offsets}. */
     private static long committedOffsets(Admin admin) throws Exception {
         String topic = "__consumer_offsets";
         Map<TopicPartition, OffsetSpec> partitions = new HashMap<>();
@@ -318,7 +318,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    void aGroupThatHasBegunAndLostItsOffsetsIsRefusedByName(Stack stack) throws Exception {
+    void refusesToStartWithDeletedOffsetAndNamesPartition(Stack stack) throws Exception {
         String ns = stack.namespace();
         try (OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state)) {
             router.start();
@@ -326,7 +326,7 @@ class OutboxRouterTest {
         }
         try (Admin admin = stack.admin()) {
             String group = ns + ".router";
-            // A static member is known to the group until its session ends.
+            // A static member stays in the group until its session times out.
             admin.removeMembersFromConsumerGroup(
                             group, new org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions())
                     .all()
@@ -350,7 +350,7 @@ class OutboxRouterTest {
                 .start();
     }
 
-    /** The engine makes the raw topics; here the router does, when it starts. */
+    /** Waits until the router has created the raw topics, because no engine runs here. */
     private static String awaitTopics(Stack stack) {
         await().atMost(PATIENCE)
                 .until(() -> stack.topics().contains(stack.namespace() + ".commands.dlq")
@@ -358,7 +358,7 @@ class OutboxRouterTest {
         return stack.namespace();
     }
 
-    /** Destinations are made when the first row asks for them. */
+    /** Waits for the topic first, because destinations are created on first use. */
     private static List<ConsumerRecord<byte[], byte[]>> awaitCount(Stack stack, int count, String topic) {
         await().atMost(PATIENCE).until(() -> stack.topics().contains(topic));
         return stack.reader().awaitCount(count, PATIENCE, topic);

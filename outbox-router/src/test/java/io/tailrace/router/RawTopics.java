@@ -17,7 +17,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes raw topics as the engine does: in transactions, unless told otherwise. Not thread-safe. */
+/** Writes test records to the router's input topics in the format of the engine and executors. Not thread-safe. */
 final class RawTopics implements AutoCloseable {
 
     private final KafkaProducer<byte[], byte[]> producer;
@@ -37,12 +37,12 @@ final class RawTopics implements AutoCloseable {
         this.producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
-    /** Without transactions: what needs no coordinator. */
+    /** Creates a writer that needs no transaction coordinator. */
     static RawTopics plain(String bootstrapServers, String namespace) {
         return new RawTopics(bootstrapServers, namespace, Map.of());
     }
 
-    /** One transaction with whatever the work writes. */
+    /** Runs the writes in one transaction. */
     void commit(Runnable work) {
         producer.beginTransaction();
         work.run();
@@ -68,12 +68,12 @@ final class RawTopics implements AutoCloseable {
         send(topics.rawEvents(), headers(id, name, key, Kind.EVENT).build(), key, payload);
     }
 
-    /** The answer of an executor to a command that is dead. */
+    /** Sends an executor's DEAD reply for a command. */
     void dead(String id, String key, int turn, String place) {
         dead(Topics.COMMANDS, id, key, turn, place);
     }
 
-    /** The answer of an executor to a row of a subscription that is dead. */
+    /** Sends an executor's DEAD reply for a row of the given channel. */
     void dead(String x, String id, String key, int turn, String place) {
         Headers headers = headers(id, "ship-order", key, Kind.DEAD)
                 .put(HeaderName.SEQ, place)
@@ -84,7 +84,7 @@ final class RawTopics implements AutoCloseable {
         send(topics.retry(x), headers, key, id);
     }
 
-    /** Word of an operator who has requeued it. */
+    /** Sends the control message that replays a dead command. */
     void requeued(String id, String key, int turn, String place) {
         Headers headers = headers(id, "ship-order", key, Kind.CONTROL)
                 .put(HeaderName.CONTROL, "requeue")

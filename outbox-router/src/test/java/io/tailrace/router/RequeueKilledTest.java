@@ -28,10 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * An operator has requeued dead commands, and the router is killed when it has heard of that and before the transaction commits that takes
- * their letters away and puts them on their lanes.
- */
+/** Tests that dead commands are replayed exactly once when the router is killed before it commits the replay. */
 @RealParts
 class RequeueKilledTest {
 
@@ -45,7 +42,7 @@ class RequeueKilledTest {
     @Test
     @Timeout(600)
     @Tag("ci")
-    void eachLetterGoesOnceAndItsCommandComesOnce(Stack stack) {
+    void removesEachDeadLetterOnceAndDispatchesItsCommandOnce(Stack stack) {
         String letters = stack.namespace() + ".commands.dlq";
         String released = stack.namespace() + ".commands.redelivery";
         ChildJvm router = router(stack);
@@ -70,24 +67,24 @@ class RequeueKilledTest {
                     .doesNotHaveDuplicates()
                     .hasSize(LETTERS);
             List<ConsumerRecord<byte[], byte[]>> all = stack.reader().awaitCount(2 * LETTERS, PATIENCE, letters);
-            assertThat(all).as("a letter and a tombstone each").hasSize(2 * LETTERS);
+            assertThat(all).as("one dead letter and one tombstone per command").hasSize(2 * LETTERS);
             assertThat(all.stream()
                             .filter(letter -> letter.value() == null)
                             .map(letter -> TopicReader.text(letter.key())))
                     .doesNotHaveDuplicates()
                     .hasSize(LETTERS);
             assertThat(stack.reader().uncommitted().read(letters).size())
-                    .as("with tombstones of the transaction that was open")
+                    .as("including the aborted tombstones")
                     .isGreaterThan(2 * LETTERS);
         } finally {
             router.close();
         }
     }
 
-    /** It stands still, with tombstones out that it has not committed. */
+    /** Suspends the router process at a moment when it has uncommitted tombstones on the broker. */
     private static void stopBetweenRequeueAndCommit(Stack stack, String letters, ChildJvm router) {
         try (Admin admin = stack.admin()) {
-            await("a requeue is under way")
+            await("a replay transaction is open")
                     .pollInterval(Duration.ofMillis(1))
                     .atMost(PATIENCE)
                     .until(() -> {
@@ -102,7 +99,7 @@ class RequeueKilledTest {
         }
     }
 
-    /** Of all partitions together. */
+    /** Returns the sum of the end offsets of all partitions. */
     private static long end(Admin admin, String topic, IsolationLevel isolation)
             throws ExecutionException, InterruptedException {
         Map<TopicPartition, OffsetSpec> latest = IntStream.range(0, RouterChild.PARTITIONS)

@@ -11,12 +11,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** A router in a JVM of its own, to be killed: namespace, bootstrap servers, state directory, whether it makes destinations. */
+/**
+ * Creates routers for tests, in process or as the main class of a child JVM that a test can kill. The arguments are the
+ * namespace, bootstrap servers, state directory and, optionally, whether to create topics.
+ */
 final class RouterChild {
 
     static final int PARTITIONS = 3;
 
-    /** Two attempts within two seconds: an outage that is longer would burn them, if outages did. */
+    /** Two attempts within two seconds, so that tests notice if an outage uses attempts. */
     static final RetryPolicy RETRY = new RetryPolicy(Duration.ofMillis(1_000), Duration.ofMillis(2_000), 2);
 
     private RouterChild() {}

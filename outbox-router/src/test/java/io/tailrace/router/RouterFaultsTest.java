@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Faults that are one row's, or an operator's, or the local disk's: none is waited for like an outage. */
+/** Tests faults that the router must not treat as outages: rejected records, outdated local stores and invalid settings. */
 @RealParts
 class RouterFaultsTest {
 
@@ -41,9 +41,9 @@ class RouterFaultsTest {
     @TempDir(cleanup = CleanupMode.ALWAYS)
     Path state;
 
-    /** The broker packs records anew here, and so finds one too large that was just small enough. */
+    /** The broker recompresses the record, which pushes it just over the size limit. */
     @Test
-    void aRecordThatItsBrokerRefusesIsADeadLetterAndAllOthersFlow(Stack stack) {
+    void recordRejectedByBrokerBecomesDeadLetter(Stack stack) {
         String ns = stack.namespace();
         int limit = 500_000;
         String refusing = stack.createTopic(
@@ -83,9 +83,9 @@ class RouterFaultsTest {
         return Base64.getEncoder().encodeToString(bytes).substring(0, length);
     }
 
-    /** What another router deleted since is not told any more by the changelogs: such stores would bring delivered rows back. */
+    /** Such stores would miss compacted tombstones and bring back delivered rows. */
     @Test
-    void storesThatAreOlderThanTombstonesLiveAreReadAnew(Stack stack) throws Exception {
+    void rebuildsStoresThatMayHaveMissedTombstones(Stack stack) throws Exception {
         String ns = stack.namespace();
         runOnce(stack, ns);
         Path task = state.resolve(ns + ".router").resolve("0_0");
@@ -95,7 +95,7 @@ class RouterFaultsTest {
         Instant young = Instant.now().minus(1, ChronoUnit.HOURS).truncatedTo(ChronoUnit.SECONDS);
         Files.setLastModifiedTime(task, FileTime.from(young.minus(6, ChronoUnit.DAYS)));
         Files.setLastModifiedTime(another, FileTime.from(young));
-        // Of a task that others have: a start opens its stores, too, and does not make them any younger.
+        // A start also opens the stores of other instances' tasks, but must not reset their age.
         Path foreign = copy(another, another.resolveSibling("0_9"));
         Files.setLastModifiedTime(foreign, FileTime.from(young));
 
@@ -123,7 +123,7 @@ class RouterFaultsTest {
     }
 
     @Test
-    void whatOnlyAnOperatorCanMendRefusesTheStartAndLeavesNothingRunning(Stack stack) throws Exception {
+    void invalidSettingsRefuseStartAndLeaveNoThreads(Stack stack) throws Exception {
         TailraceConfig config =
                 RouterChild.config(stack.namespace(), stack.bootstrapServers(), state, RouterChild.RETRY, true);
         assertRefused(config.with(of(config.router(), state, "eu 1")), "eu 1");

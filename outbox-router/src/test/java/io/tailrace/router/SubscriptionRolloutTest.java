@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Routers are restarted one after the other, so for a while one has a subscription that the other lacks. */
+/** Tests a rolling restart during which only one of two routers has a subscription configured. */
 @RealParts
 class SubscriptionRolloutTest {
 
@@ -32,7 +32,7 @@ class SubscriptionRolloutTest {
     private int written;
 
     @Test
-    void aSubscriptionComesAndGoesWhileAnotherRouterRuns(Stack stack) {
+    void routersWithDifferentSubscriptionsProcessAllReplies(Stack stack) {
         try (OutboxRouter without = router(stack, "one", List.of())) {
             without.start();
             awaitReady(without);
@@ -53,7 +53,7 @@ class SubscriptionRolloutTest {
         }
     }
 
-    /** On every partition, whichever router has it. */
+    /** Uses enough keys to reach the partitions of both routers. */
     private void answersAreHeard(Stack stack) {
         try (RawTopics raw = new RawTopics(stack.bootstrapServers(), stack.namespace())) {
             raw.commit(() -> {

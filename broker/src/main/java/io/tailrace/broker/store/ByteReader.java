@@ -4,34 +4,36 @@ import io.tailrace.contract.record.Bytes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@link ByteWriter} wrote. Bytes that do not fit the layout are a torn store, and an exception. */
+/**
+ * Decodes the binary values that {@link ByteWriter} encodes. Throws {@link UnusableState} for malformed input. Not
+ * thread-safe.
+ */
 public final class ByteReader {
 
     private final byte[] array;
     private int at;
 
-    /** Begins at the first byte. */
     public ByteReader(Bytes bytes) {
         this.array = bytes.array();
     }
 
-    /** Reads the version of a layout and refuses one of the future. */
+    /** Reads a format version byte and rejects unsupported versions. */
     public ByteReader version(int newest, String what) {
         int version = byte1();
         if (version < 1 || version > newest) {
             throw new UnusableState(
-                    "%s has layout %d, this release reads 1 to %d: it was written by a newer release; run that one"
+                    "%s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
                             .formatted(what, version, newest));
         }
         return this;
     }
 
-    /** Whether nothing follows: what a newer release has added is not there. */
+    /** Whether all bytes are read. Values from an older release end before the fields that were added later. */
     public boolean isAtEnd() {
         return at == array.length;
     }
 
-    /** One byte, 0 to 255. */
+    /** Reads an unsigned byte. */
     public int byte1() {
         if (at == array.length) {
             throw torn();
@@ -39,16 +41,16 @@ public final class ByteReader {
         return array[at++] & 0xFF;
     }
 
-    /** One byte that counts the constants from 1. */
+    /** Reads one byte as a 1-based index into the constants. */
     public <T> T constant(T[] constants, String what) {
         int code = byte1();
         if (code < 1 || code > constants.length) {
-            throw new UnusableState(what + " " + code + ": it was written by a newer release; run that one");
+            throw new UnusableState(what + " " + code + ": it was written by a newer release. Upgrade to that release");
         }
         return constants[code - 1];
     }
 
-    /** Eight bytes, big endian. */
+    /** Reads eight bytes, big endian. */
     public long long8() {
         long value = 0;
         for (int i = 0; i < 8; i++) {
@@ -57,7 +59,7 @@ public final class ByteReader {
         return value;
     }
 
-    /** A {@link ByteWriter#varint(long)}. */
+    /** Reads a value written by {@link ByteWriter#varint(long)}. */
     public long varint() {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
@@ -70,23 +72,22 @@ public final class ByteReader {
         throw torn();
     }
 
-    /** A {@link ByteWriter#varint(long)} that was an int. */
+    /** Reads a varint that must fit an int. */
     public int int4() {
         return Math.toIntExact(varint());
     }
 
-    /** Bytes with their length. */
+    /** Reads length-prefixed bytes. */
     public Bytes bytes() {
         return take(int4());
     }
 
-    /** Bytes, or null. */
+    /** Reads a value written by {@link ByteWriter#nullable}. */
     public @Nullable Bytes nullable() {
         int length = int4();
         return length == 0 ? null : take(length - 1);
     }
 
-    /** UTF-8 with its length. */
     public String text() {
         return bytes().utf8();
     }
@@ -101,7 +102,6 @@ public final class ByteReader {
 
     private static UnusableState torn() {
         return new UnusableState(
-                "a value in a store does not fit its layout: the store is torn; delete this instance's state directory,"
-                        + " it is rebuilt from Kafka");
+                "a state store contains a corrupt value. Delete this instance's state directory; it is rebuilt from Kafka");
     }
 }

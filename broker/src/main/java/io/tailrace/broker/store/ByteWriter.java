@@ -4,23 +4,22 @@ import io.tailrace.contract.record.Bytes;
 import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the elements of a layout. Not for use by two threads. */
+/** Encodes numbers, strings and byte arrays in the binary format of the router's state stores. Not thread-safe. */
 public final class ByteWriter {
 
     private final ByteArrayOutputStream out;
 
-    /** @param expectedSize in bytes; a guess that saves copies */
+    /** @param expectedSize the initial buffer capacity in bytes */
     public ByteWriter(int expectedSize) {
         this.out = new ByteArrayOutputStream(expectedSize);
     }
 
-    /** One byte. */
     public ByteWriter byte1(int value) {
         out.write(value);
         return this;
     }
 
-    /** Big endian, so that numbers that are not negative sort as bytes. */
+    /** Writes eight bytes, big endian, so that non-negative numbers sort correctly as bytes. */
     public ByteWriter long8(long value) {
         for (int shift = 56; shift >= 0; shift -= 8) {
             out.write((int) (value >>> shift));
@@ -28,7 +27,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Seven bits a byte, lowest first; small for small numbers that are not negative. */
+    /** Writes seven bits per byte, least significant first. */
     public ByteWriter varint(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
@@ -39,28 +38,27 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Length, then the bytes. */
+    /** Writes the length, then the bytes. */
     public ByteWriter bytes(Bytes value) {
         return varint(value.length()).raw(value);
     }
 
-    /** 0 for null, else length plus one, then the bytes. */
+    /** Writes 0 for null; otherwise the length plus one, then the bytes. */
     public ByteWriter nullable(@Nullable Bytes value) {
         return value == null ? varint(0) : varint(value.length() + 1L).raw(value);
     }
 
-    /** UTF-8 with its length. */
+    /** Writes length-prefixed UTF-8. */
     public ByteWriter text(String value) {
         return bytes(Bytes.utf8(value));
     }
 
-    /** The bytes alone. */
+    /** Writes the bytes without a length. */
     public ByteWriter raw(Bytes value) {
         out.writeBytes(value.array());
         return this;
     }
 
-    /** What was written. */
     public Bytes done() {
         return Bytes.of(out.toByteArray());
     }

@@ -9,31 +9,31 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose lane it is.
+ * Identifies a lane, the router's queue of waiting rows for one ordering key.
  *
- * @param x {@code events}, {@code commands} or a subscription
- * @param source database the rows come from: order is promised within one
- * @param sort what {@code key} is
- * @param key that the rows of the lane share
+ * @param x {@code events}, {@code commands} or a subscription name
+ * @param source the rows' database; order is guaranteed only within a source
+ * @param sort determines the meaning of {@code key}
+ * @param key an ordering key, row id or destination topic
  */
 public record LaneKey(String x, String source, Sort sort, String key) {
 
-    /** Longest key that stands for itself, in characters. */
+    /** Keys with more characters are stored as digests. */
     public static final int MAX_LENGTH = 512;
 
     private static final String DIGEST = "sha-256:";
 
-    /** What the rows of a lane share. Stored by position: add constants only at the end. */
+    /** How the rows of a lane are grouped. Stored by ordinal: add constants only at the end. */
     public enum Sort {
-        /** An ordering key: their order is kept. */
+        /** Rows with the same ordering key, kept in order. */
         KEYED,
-        /** A row without an ordering key, alone. */
+        /** A single row without an ordering key. */
         ROW,
-        /** A destination that is down: rows without an ordering key that wait for it together. */
+        /** Rows without an ordering key that wait for the same unavailable destination. */
         DESTINATION
     }
 
-    /** The lane of a row: its key's, or its own when it has no key. */
+    /** Returns the lane of the ordering key, or a single-row lane if the key is null. */
     public static LaneKey of(String x, String source, @Nullable String orderingKey, String rowId) {
         return orderingKey == null
                 ? new LaneKey(x, source, Sort.ROW, bounded(rowId))
@@ -41,8 +41,8 @@ public record LaneKey(String x, String source, Sort sort, String key) {
     }
 
     /**
-     * A key of any length is legal, but each of its rows is stored under it: a long one is stood for by its digest, or the record of
-     * a row in the changelog would outgrow the one it was read from.
+     * Replaces a long key with its digest. Each row is stored under its lane key, so a long key could make the
+     * changelog record exceed the size limit.
      */
     private static String bounded(String key) {
         if (key.length() <= MAX_LENGTH) {
@@ -52,32 +52,32 @@ public record LaneKey(String x, String source, Sort sort, String key) {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));
             return DIGEST + HexFormat.of().formatHex(digest);
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every Java platform has SHA-256; this one does not", impossible);
+            throw new IllegalStateException("SHA-256 is not available in this JVM", impossible);
         }
     }
 
-    /** The lane on which rows without a key wait for a destination. */
+    /** Returns the lane in which rows without a key wait for a destination. */
     public static LaneKey ofDestination(String x, String source, String topic) {
         return new LaneKey(x, source, Sort.DESTINATION, topic);
     }
 
-    /** Writes the key. Each text has its length, so no key is a prefix of another. */
+    /** Encodes this key. Strings are length-prefixed, so no encoded key is a prefix of another. */
     public ByteWriter writeTo(ByteWriter out) {
         return out.byte1(sort.ordinal() + 1).text(x).text(source).text(key);
     }
 
-    /** Reads {@link #writeTo}. */
+    /** Decodes a key written by {@link #writeTo}. */
     public static LaneKey read(ByteReader in) {
-        Sort sort = in.constant(Sort.values(), "a lane key is of sort");
+        Sort sort = in.constant(Sort.values(), "a lane key has unknown type");
         return new LaneKey(in.text(), in.text(), sort, in.text());
     }
 
-    /** The key in the store of lanes. */
+    /** Returns the key for the lane store. */
     public Bytes bytes() {
         return writeTo(new ByteWriter(64)).done();
     }
 
-    /** The key in the store of waiting rows. The rows of a lane lie together, sorted by place. */
+    /** Returns the key for the store of waiting rows, where the rows of a lane are adjacent and sorted by place. */
     public Bytes rowKey(Place place) {
         return writeTo(new ByteWriter(72)).long8(place.packed()).done();
     }

@@ -1,13 +1,13 @@
 package io.tailrace.broker.store;
 
-/** Where a row stands on its lane. */
+/** The state of a row in its lane, the router's queue for one ordering key. */
 public enum RowState {
-    /** Not on the lane. */
+    /** Not in the lane. */
     ABSENT,
-    /** On the lane, to be released when it is due and its turn has come. */
+    /** Queued until the row is due and no earlier row blocks it. */
     WAITING,
-    /** Handed to an executor, which owes an answer. */
+    /** Dispatched to an executor, whose reply is pending. */
     RELEASED,
-    /** Given up, and its dead letter written, but the key stops here until an operator says how it goes on. */
+    /** Written as a dead letter. The key is stopped at this row until an operator replays, skips or discards it. */
     HALTED
 }

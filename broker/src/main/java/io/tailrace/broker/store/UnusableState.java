@@ -1,6 +1,9 @@
 package io.tailrace.broker.store;
 
-/** What the stores hold cannot be worked with, whichever row is looked at; the message says what to do. Parking rows would not help. */
+/**
+ * Thrown when a router state store is corrupt or was written by a newer release. No single row is at fault, so the
+ * router must not respond with a dead letter.
+ */
 public final class UnusableState extends IllegalStateException {
 
     private static final long serialVersionUID = 1;

@@ -1,6 +1,7 @@
 /**
- * The byte layout of the router's stores, as far as other parts need it. The router writes it; operations read it from the changelogs.
- * A value starts with the version of its layout. Keys sort as their contents do. Stored bytes must stay readable across releases.
+ * The shared parts of the binary format of the router's state stores. The router writes the stores, and operator
+ * commands read their changelogs. Values start with a format version, and key encodings preserve sort order. Stored
+ * bytes must stay readable across releases.
  */
 @NullMarked
 package io.tailrace.broker.store;

@@ -72,7 +72,7 @@ class KafkaPropertiesTest {
         Ran check = CommandLines.tailrace("config", "check", "-c", file.toString());
         assertThat(check.exit()).isEqualTo(Exit.DONE);
         assertThat(check.err())
-                .contains("acks is ignored", "value.serializer is ignored", "sasl.password is no property")
+                .contains("acks is ignored", "value.serializer is ignored", "sasl.password is not a property")
                 .doesNotContain("idempotence", "retries", "s3cret");
     }
 

@@ -8,7 +8,10 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.WriteBufferManager;
 
-/** One block cache and one budget of write buffers for all stores of the JVM: memory does not grow with the number of partitions. */
+/**
+ * Configures all RocksDB stores of the JVM to share one block cache and write buffer limit, so memory use does not grow
+ * with the partition count.
+ */
 public final class BoundedRocksDb implements RocksDBConfigSetter {
 
     private static final long BLOCK_CACHE_BYTES = 64L << 20;
@@ -17,7 +20,7 @@ public final class BoundedRocksDb implements RocksDBConfigSetter {
 
     private static final long ONE_WRITE_BUFFER_BYTES = 4L << 20;
 
-    /** Live as long as the JVM: stores come and go with rebalances and share these. */
+    /** Never closed, because the stores that share it are opened and closed with each rebalance. */
     private static final Cache CACHE = new LRUCache(BLOCK_CACHE_BYTES + WRITE_BUFFER_BYTES);
 
     private static final WriteBufferManager BUFFERS = new WriteBufferManager(WRITE_BUFFER_BYTES, CACHE);
@@ -34,6 +37,6 @@ public final class BoundedRocksDb implements RocksDBConfigSetter {
 
     @Override
     public void close(String storeName, Options options) {
-        // Cache and buffers are shared; nothing belongs to one store.
+        // The cache and write buffers are shared, so there is nothing to close.
     }
 }

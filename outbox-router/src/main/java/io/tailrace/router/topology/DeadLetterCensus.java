@@ -17,8 +17,10 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Follows the topics of dead letters and keeps count of those that are alive. A reader of its own: a router does not read what it parks,
- * and operators write there too. Of a letter it remembers the row id, the reason and the time. Every instance of the router counts all.
+ * Consumes the dead letter topics in the background to keep the dead letter metrics current.
+ *
+ * <p>It needs its own consumer, because the topology does not read these topics and operators also write to them. Only
+ * the row id, reason and time of each dead letter are kept. Every router instance counts all partitions.
  */
 public final class DeadLetterCensus implements AutoCloseable {
 
@@ -26,7 +28,7 @@ public final class DeadLetterCensus implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Small, so that a topic full of large letters is never in memory. */
+    /** Limits memory use when the dead letters are large. */
     private static final int FETCH_BYTES = 1 << 20;
 
     private final KafkaConsumer<byte[], byte[]> consumer;
@@ -34,9 +36,9 @@ public final class DeadLetterCensus implements AutoCloseable {
     private final PeriodicTask lookout;
 
     /**
-     * Starts to follow.
+     * Starts the background task.
      *
-     * @param letters by topic
+     * @param letters the gauges to update, by topic
      */
     public DeadLetterCensus(KafkaConfig kafka, Map<String, LiveLetters> letters) {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
@@ -50,7 +52,7 @@ public final class DeadLetterCensus implements AutoCloseable {
 
     @Override
     public void close() {
-        // Its thread first: a consumer is used by one thread at a time.
+        // Stop the task first, because the consumer is not thread-safe.
         lookout.close();
         consumer.close(Duration.ofSeconds(1));
     }

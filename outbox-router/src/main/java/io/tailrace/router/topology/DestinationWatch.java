@@ -4,6 +4,7 @@ import io.tailrace.broker.Failures;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicKeeper;
 import io.tailrace.broker.TopicSpec;
+import io.tailrace.contract.Daemons;
 import io.tailrace.router.decide.Destination;
 import io.tailrace.router.decide.Destination.State;
 import io.tailrace.router.decide.Destinations;
@@ -31,11 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after the topics that the router writes, on a thread of its own, so that a stream thread asks memory and never the network.
- * Destinations are looked at when they are first asked for and from then on every second, for as long as rows ask for them: what was
- * deleted or forbidden under way is known before many rows are sent into the void, and only its own rows wait. Topics of Tailrace's own
- * are looked at from the start: while one of them cannot be written, or Kafka does not answer, the intake is shut. Answers from any
- * thread.
+ * Checks in the background whether the router's output topics are writable, and creates missing destinations.
+ *
+ * <p>Stream threads read the cached result and never wait for the network. A destination is checked on first use and
+ * then every second while it is in use. If it is deleted or forbidden, only its own rows wait. Tailrace's own topics
+ * are always checked; the {@link IntakeGate} pauses consumption while one of them is unwritable or Kafka is
+ * unreachable. Thread-safe.
  */
 public final class DestinationWatch implements Destinations, AutoCloseable {
 
@@ -43,7 +45,7 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-    /** For a topic to be made; nothing but its own rows waits for it. */
+    /** Only the rows for the new topic wait for its creation. */
     private static final Duration MAKING = Duration.ofSeconds(10);
 
     private static final long SHORTEST_MEMORY_MILLIS = 600_000;
@@ -53,21 +55,22 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
     private static final long LONGEST_WAIT_FOR_A_LOOK_MILLIS = 1_000;
 
     /**
-     * What is watched, and how what is missing is made.
+     * The topics to monitor from the start, and how to create missing destinations.
      *
-     * @param own without which no row can go on; they are not made again: what was in them is gone, and somebody should know
-     * @param maker of destinations; empty if they are not made
-     * @param bootstrapServers for the commands in messages
+     * @param own topics that all routing depends on; never recreated, because an operator must learn that their data is
+     *     lost
+     * @param maker returns the spec of a destination; empty if automatic creation is off
+     * @param bootstrapServers used in the commands that error messages suggest
      */
     public record Watched(
             Collection<TopicSpec> own, Optional<Function<String, TopicSpec>> maker, String bootstrapServers) {}
 
-    /** A destination that rows ask for. */
+    /** The cached state of a destination that is in use. */
     private static final class Wanted {
         private volatile Destination seen = Destination.UNKNOWN;
         private volatile long unknownSince = now();
         private volatile long askedAt = now();
-        /** Since the last look began. */
+        /** Whether a row needed this destination since the last check. */
         private volatile boolean asked = true;
 
         private volatile boolean isBeingMade;
@@ -84,19 +87,17 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
     private final Refusals refusals = new Refusals(DestinationWatch::now);
     private final Map<String, Wanted> known = new ConcurrentHashMap<>();
     private volatile long memoryMillis = SHORTEST_MEMORY_MILLIS;
-    /** Permits are questions that wait; one look answers all of them. */
+    /** Each permit is a request for an early check. One check serves all pending requests. */
     private final Semaphore questions = new Semaphore(0);
 
-    private final Thread thread = new Thread(this::run, "tailrace-router-destinations");
+    private final Thread thread = Daemons.thread("tailrace-router-destinations", this::run);
     private volatile boolean closed;
 
     /**
-     * Starts to watch.
+     * Starts the monitor thread.
      *
-     * @param admin the caller's, to be closed after this
-     * @param keeper makes topics, if there is a maker
-     * @param membership of the group, whose coordinator is asked too
-     * @param gate shut while nothing can go on
+     * @param admin closed by the caller, after this monitor
+     * @param membership used to check that the group coordinator is reachable
      */
     public DestinationWatch(
             Admin admin,
@@ -113,7 +114,6 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         this.membership = membership;
         this.gate = gate;
         this.metrics = metrics;
-        thread.setDaemon(true);
         thread.start();
     }
 
@@ -137,7 +137,7 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                 .orElse(seen);
     }
 
-    /** As long again as it was waited for: whoever asks writes his row each time. */
+    /** Doubles the total wait each time, because every retry rewrites the row in the store. */
     @Override
     public long lookMillis(String topic) {
         Wanted wanted = known.get(topic);
@@ -150,17 +150,16 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         return refusals.of(record);
     }
 
-    /** What brokers refused, to be told by the producers. */
+    /** Returns the tracker to which the producers report rejected records. */
     Refusals refusals() {
         return refusals;
     }
 
-    /** Shut while nothing can go on. */
     IntakeGate gate() {
         return gate;
     }
 
-    /** Destinations that rows wait for, in one line that names the culprits; empty when nothing holds them up. */
+    /** Describes the unavailable destinations in one line; empty if there are none. */
     public Optional<String> trouble() {
         String down = known.entrySet().stream()
                 .filter(each -> isDown(each.getValue().seen))
@@ -171,13 +170,16 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                                 each.getValue().seen.detail()))
                 .sorted()
                 .collect(Collectors.joining("; "));
-        return down.isEmpty() ? Optional.empty() : Optional.of("rows wait for destinations, others flow: " + down);
+        return down.isEmpty()
+                ? Optional.empty()
+                : Optional.of("rows wait for destinations that are down; other rows are delivered: " + down);
     }
 
     /**
-     * The routes are others. Those that are down and still wanted are asked for again; nobody is held up by the others any more.
+     * Forgets unavailable destinations after a route change. Those that rows still need are checked again on their next
+     * use.
      *
-     * @param longestWait of a row for its destination: one that was not asked for in twice that time is forgotten
+     * @param longestWait the longest retry delay of a row; a destination that is unused for twice as long is evicted
      */
     public void rerouted(Duration longestWait) {
         memoryMillis = Math.max(SHORTEST_MEMORY_MILLIS, 2 * longestWait.toMillis());
@@ -200,15 +202,15 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
             } catch (InterruptedException stopping) {
                 return;
             } catch (KafkaException outage) {
-                // What was seen last stands: an outage of the broker is nobody's destination being down.
+                // Keep the last known states: a broker outage does not mark individual destinations as down.
                 if (!closed) {
                     String what =
                             Failures.needsOperator(outage) ? "Kafka refuses the router: " : "Kafka does not answer: ";
                     gate.shut(what + outage.getMessage() + KafkaErrors.advice(outage));
                 }
             } catch (RuntimeException bug) {
-                // Without this thread the gate would stay as it is for ever.
-                LOG.error("Look at topics failed, it is made again", bug);
+                // Keep the thread alive, because no other thread updates the gate.
+                LOG.error("Checking the router's output topics failed and is retried", bug);
             }
         }
     }
@@ -239,20 +241,20 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         if (ownDown.isEmpty()) {
             gate.open();
         } else {
-            gate.shut("a topic of Tailrace's own cannot be written: " + String.join("; ", ownDown.values()));
+            gate.shut("an internal Tailrace topic cannot be written: " + String.join("; ", ownDown.values()));
         }
     }
 
     private String described(String topic, Destination seen, TopicSpec spec) {
-        String mendedBy = seen.state() == State.MISSING ? ". Make it again: " + spec.createdBy(bootstrapServers) : "";
+        String mendedBy = seen.state() == State.MISSING ? ". Recreate it: " + spec.createdBy(bootstrapServers) : "";
         return "%s is %s: %s%s".formatted(topic, seen.state(), seen.detail(), mendedBy);
     }
 
-    /** Returns what is to be believed of it. */
+    /** Applies a check result, starts creating the topic if needed, and returns the resulting state. */
     private Destination saw(String topic, Destination state) {
         Wanted wanted = known.get(topic);
         if (wanted == null) {
-            // Forgotten under way, and it stays so.
+            // Evicted during the check; do not track it again.
             return Destination.UNKNOWN;
         }
         boolean asked = wanted.asked;
@@ -267,19 +269,19 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         } else if (asked && !wanted.isBeingMade) {
             make(topic, wanted, maker.get());
         } else if (wanted.seen.state() == State.WRITABLE) {
-            // Deleted, and no row wants it yet: it is not made before one does, or nobody could ever delete it.
+            // Recreate a deleted topic only when a row needs it, or its owner could never delete it.
             become(topic, wanted, Destination.UNKNOWN);
         }
         return wanted.seen;
     }
 
-    /** Beside the looks: while one topic cannot be made the others are looked after as ever. */
+    /** Asynchronous, so that a slow creation does not delay the checks of other topics. */
     private void make(String topic, Wanted wanted, Function<String, TopicSpec> how) {
         wanted.isBeingMade = true;
         keeper.make(how.apply(topic), MAKING).whenComplete((made, failed) -> {
             wanted.isBeingMade = false;
             if (failed == null) {
-                // The next look sees it whole.
+                // Check the new topic at once.
                 questions.release();
             } else {
                 become(topic, wanted, notMade(topic, failed));
@@ -299,15 +301,15 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
                             + KafkaErrors.grant("<broker>", "Create", "--topic " + topic));
         }
         if (cause instanceof InvalidTopicException) {
-            // Kafka takes a.b and a_b for one name in its metrics, and has one of them only.
+            // Kafka rejects a_b if a.b exists, because their metric names collide.
             return Destination.down(State.FORBIDDEN, String.valueOf(cause.getMessage()));
         }
         return Failures.needsOperator(failed)
-                ? Destination.down(State.MISSING, "topic cannot be made: " + cause.getMessage())
-                : Destination.down(State.UNAVAILABLE, "topic cannot be made now: " + cause.getMessage());
+                ? Destination.down(State.MISSING, "topic cannot be created: " + cause.getMessage())
+                : Destination.down(State.UNAVAILABLE, "topic cannot be created now: " + cause.getMessage());
     }
 
-    /** Says so once when a destination goes down, and once when it is back. */
+    /** Sets the state, and logs once when the destination goes down and once when it recovers. */
     private static void become(String topic, Wanted wanted, Destination now) {
         Destination before = wanted.seen;
         if (now.state() == State.UNKNOWN && before.state() != State.UNKNOWN) {
@@ -316,13 +318,13 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         wanted.seen = now;
         if (isDown(now) && !isDown(before)) {
             LOG.warn(
-                    "Destination down: topic={} state={}; its rows wait without using an attempt, others flow: {}",
+                    "Destination down: topic={} state={}; its rows wait without using an attempt, other rows are delivered: {}",
                     topic,
                     now.state(),
                     now.detail());
         }
         if (isDown(before) && !isDown(now)) {
-            LOG.info("Destination back: topic={}; its rows go on when their wait is over", topic);
+            LOG.info("Destination recovered: topic={}; its waiting rows are delivered at their next retry", topic);
         }
     }
 
@@ -330,7 +332,6 @@ public final class DestinationWatch implements Destinations, AutoCloseable {
         return destination.state() != State.WRITABLE && destination.state() != State.UNKNOWN;
     }
 
-    /** By a clock that nobody sets. */
     private static long now() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }

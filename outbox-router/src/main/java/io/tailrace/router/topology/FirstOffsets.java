@@ -21,8 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the router's group begins to read. Most topics are there before its first member. That of a subscription may come later, while
- * other routers run: then only a member may commit for the group, and the one that is given a partition of the topic does. Thread-safe.
+ * Initializes and verifies the offsets of the router's consumer group.
+ *
+ * <p>Most input topics exist before the first member joins. A subscription's topic may be added while other routers
+ * run. Only a member may commit then, so the member that is assigned one of its partitions commits the initial offsets.
+ * Thread-safe.
  */
 public final class FirstOffsets {
 
@@ -34,10 +37,10 @@ public final class FirstOffsets {
     private final OffsetJournal journal;
     private final String group;
     private final Pattern ofSubscriptions;
-    /** Topics of subscriptions whose first offsets are there. */
+    /** Subscription topics whose initial offsets are committed. */
     private final Set<String> begun = ConcurrentHashMap.newKeySet();
 
-    /** @param admin the caller's */
+    /** @param admin closed by the caller */
     public FirstOffsets(Admin admin, TailraceConfig config) {
         this.admin = admin;
         this.config = config;
@@ -52,17 +55,17 @@ public final class FirstOffsets {
     }
 
     /**
-     * Makes sure of them before a member joins.
+     * Ensures valid offsets before this router joins the group.
      *
-     * @throws io.tailrace.contract.StartRefused naming each offset that is missing or out of range
-     * @throws org.apache.kafka.common.KafkaException when the cluster cannot be asked
+     * @throws io.tailrace.contract.StartRefused listing each offset that is missing or out of range
+     * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public void ensure() {
 
         journal.create(admin);
         GroupBeginning beginning = new GroupBeginning(admin, config, group);
         beginning.ensure(List.of(RouterTopology.sources(topics, List.of())));
-        // Not earlier: a raised count is refused above, for lack of offsets.
+        // Store the count only now: the call above refuses a raised count, because the new partitions have no offsets.
         new AddedPartitions(admin, config).storeCount();
         List<String> late =
                 config.subscriptionNames().stream().map(topics::retry).toList();
@@ -76,12 +79,12 @@ public final class FirstOffsets {
             if (Failures.causes(failed).noneMatch(UnknownMemberIdException.class::isInstance)) {
                 throw failed;
             }
-            LOG.info("Other routers run already: the one that is given a new subscription's topic begins with it");
+            LOG.info("Other routers are running; the offsets of new subscription topics are initialized on assignment");
         }
     }
 
     /**
-     * Makes sure of those that a member needs for the partitions that it was just given.
+     * Ensures valid offsets for the subscription topics that a member was just assigned.
      *
      * @param committing commits as that member
      */

@@ -13,26 +13,24 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The consumer of a stream thread. Kafka Streams keeps polling while a topology is paused, and buffers a number of records of each
- * partition, whatever their size: so while the intake is shut this one hands out none, and only keeps its place in the group. For one
- * thread.
+ * A stream thread's Kafka consumer, which returns no records while the router is paused for an outage.
+ *
+ * <p>A paused Kafka Streams keeps polling and would buffer 1,000 records per partition, whatever their size. This
+ * consumer then only maintains its group membership. Not thread-safe.
  */
 final class GatedConsumer extends Clients.ByteConsumer {
 
     private final BooleanSupplier isShut;
     private final Runnable beforeJoining;
     private final FirstOffsets firstOffsets;
-    /** What Kafka Streams wants paused, open gate or not. */
+    /** The partitions that Kafka Streams has paused, independently of the gate. */
     private final Set<TopicPartition> paused = new HashSet<>();
 
     private boolean wasShut;
 
     /**
-     * Makes one.
-     *
-     * @param isShut whether no record is wanted now
-     * @param beforeJoining may wait, or throw, before the thread becomes a member of its group
-     * @param firstOffsets of topics that come while the group has members
+     * @param beforeJoining runs before the consumer joins its group; may block or throw
+     * @param firstOffsets initializes topics that are added while the group has members
      */
     GatedConsumer(
             Map<String, Object> settings, BooleanSupplier isShut, Runnable beforeJoining, FirstOffsets firstOffsets) {
@@ -69,7 +67,7 @@ final class GatedConsumer extends Clients.ByteConsumer {
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
         boolean shut = isShut.getAsBoolean();
         if (shut) {
-            // Each time: a rebalance may have brought others.
+            // Pause on every poll, because a rebalance may have assigned new partitions.
             super.pause(assignment());
         } else if (wasShut) {
             Set<TopicPartition> wanted = new HashSet<>(assignment());

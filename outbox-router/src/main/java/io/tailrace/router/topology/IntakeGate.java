@@ -8,8 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether rows are taken in. While something is down without which none can go on, nothing is read from the topics and no timer
- * fires; the threads keep polling and committing, so that the group holds together and all goes on where it stood. Thread-safe.
+ * Pauses and resumes the router's Kafka Streams topology during outages that affect all rows.
+ *
+ * <p>While paused, no records are consumed and no timers fire. The threads keep polling and committing, so they stay in
+ * the group and resume at the same offsets. Thread-safe.
  */
 public final class IntakeGate {
 
@@ -23,17 +25,17 @@ public final class IntakeGate {
         this.metrics = metrics;
     }
 
-    /** Why no row is taken in; empty when they are. */
+    /** Returns the reason for the pause; empty if not paused. */
     public synchronized Optional<String> reason() {
         return reason.isEmpty() ? Optional.empty() : Optional.of(reason);
     }
 
-    /** Whether no row is taken in. Asked with every poll. */
+    /** Not synchronized, because every poll calls it. */
     boolean isShut() {
         return !reason.isEmpty();
     }
 
-    /** Takes charge of a topology, before it is started. */
+    /** Sets the topology to control. Call this before the topology is started. */
     synchronized void attach(KafkaStreams topology) {
         streams = topology;
         if (!reason.isEmpty()) {
@@ -41,7 +43,7 @@ public final class IntakeGate {
         }
     }
 
-    /** Stops the intake; said once, however often the reason changes. */
+    /** Pauses consumption. Logs only once, even if the reason changes. */
     synchronized void shut(String why) {
         boolean wasOpen = reason.isEmpty();
         reason = why;
@@ -49,21 +51,20 @@ public final class IntakeGate {
         if (!wasOpen) {
             return;
         }
-        LOG.warn("Intake stopped, no attempt is used meanwhile, it resumes once this is resolved: {}", why);
+        LOG.warn("Router paused; rows use no attempts, and routing resumes once this is resolved: {}", why);
         metrics.intakeStopped(true);
         if (streams != null) {
             streams.pause();
         }
     }
 
-    /** Goes on. */
     synchronized void open() {
         if (reason.isEmpty()) {
             return;
         }
         reason = "";
 
-        LOG.info("Intake goes on");
+        LOG.info("Router resumed");
         metrics.intakeStopped(false);
         if (streams != null) {
             streams.resume();

@@ -26,19 +26,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a router keeps on its own disk. A store goes on from the offset of its changelog at which it was left. The deletions of another
- * router since then stand there as tombstones, and these are compacted away in time: a store that was left before that would bring rows
- * back that were delivered long ago. So one that is too old is deleted, and read anew from its changelog.
+ * Validates the router's local state directory and determines when its stores are too old to reuse.
+ *
+ * <p>A reused store catches up from its last changelog offset. If compaction has since removed tombstones, the store
+ * would bring back rows that another router has delivered. Such a store is deleted and rebuilt from its changelog.
  */
 public final class LocalState {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalState.class);
 
-    /** There is no changelog yet. */
+    /** Applies while no changelog exists. */
     private static final long DEFAULT_MILLIS = Duration.ofHours(12).toMillis();
 
     private final Path directory;
-    /** Of the stores of each task, when they were last in use. */
+    /** The modification time of each task directory before this start. */
     private final Map<Path, FileTime> lastUsed = new HashMap<>();
 
     private LocalState(Path directory) {
@@ -46,9 +47,9 @@ public final class LocalState {
     }
 
     /**
-     * Looks at the directory before a topology is started on it.
+     * Creates and checks the directory, and records the age of its stores. Call this before the topology is started.
      *
-     * @throws StartRefused if stores cannot be kept there
+     * @throws StartRefused if the directory is not writable or RocksDB cannot be loaded
      */
     static LocalState of(TailraceConfig config) {
         Path all = config.router().stateDirectory();
@@ -65,9 +66,9 @@ public final class LocalState {
     }
 
     /**
-     * Writes and deletes a file in the directory of the stores, or in its nearest parent that exists.
+     * Checks that the state directory, or its nearest existing parent, is writable and that RocksDB can be loaded.
      *
-     * @throws StartRefused if that fails
+     * @throws StartRefused if either check fails
      */
     public static void check(TailraceConfig config) {
         Path all = config.router().stateDirectory().toAbsolutePath();
@@ -85,11 +86,11 @@ public final class LocalState {
 
     private static StartRefused unwritable(Path directory, Exception failed) {
         return new StartRefused(
-                "router.state-directory %s cannot be written: %s. Give it to the user of this process, or name another"
+                "router.state-directory %s cannot be written: %s. Grant this process write access, or choose another directory"
                         .formatted(directory.toAbsolutePath(), failed));
     }
 
-    /** A refusal if Kafka Streams could not open the directory; otherwise the error itself. */
+    /** Returns a {@link StartRefused} if Kafka Streams could not open the directory; otherwise the given error. */
     RuntimeException explain(StreamsException failed) {
         // Kafka Streams has no exception type for a directory that is locked.
         if (String.valueOf(failed.getMessage()).contains("same state directory")) {
@@ -102,7 +103,7 @@ public final class LocalState {
                 : failed;
     }
 
-    /** A random id that is created once and lasts as long as the state directory. */
+    /** Returns a random id that is generated once and stored in the state directory. */
     static String id(TailraceConfig config) {
         Path all = config.router().stateDirectory();
         Path file = all.resolve(config.namespace().routerApplicationId() + ".id");
@@ -133,7 +134,7 @@ public final class LocalState {
         }
     }
 
-    /** RocksDB asks the variable first. */
+    /** RocksDB prefers the environment variable to the system property. */
     private static String unpackedTo() {
         String named = System.getenv("ROCKSDB_SHAREDLIB_DIR");
         return named == null || named.isEmpty() ? System.getProperty("java.io.tmpdir", "/tmp") : named;
@@ -148,13 +149,13 @@ public final class LocalState {
                 lastUsed.put(task, Files.getLastModifiedTime(task));
             }
         } catch (IOException failed) {
-            LOG.debug("State directory cannot be listed, Kafka Streams says what is wrong with it", failed);
+            LOG.debug("Cannot list the state directory; Kafka Streams will report the cause", failed);
         }
     }
 
     /**
-     * Sets the times back. A start opens all stores, whosever tasks they are by now, and so makes them look young: a router that is
-     * started again and again would keep one for ever.
+     * Restores the modification times after a start. Kafka Streams opens all stores then, even those of other
+     * instances' tasks, so frequent restarts would keep an outdated store forever.
      */
     void started() {
         lastUsed.forEach((task, at) -> {
@@ -168,7 +169,7 @@ public final class LocalState {
         });
     }
 
-    /** Half the time for which the changelogs keep tombstones: so old may a store be that goes on from where it was left. */
+    /** Returns the maximum age of a reusable store: half of the changelogs' tombstone retention. */
     static Duration oldest(Admin admin, List<TopicSpec> changelogs) {
         return changelogs.stream()
                 .flatMap(spec -> Ask.setting(admin, spec.name(), TopicConfig.DELETE_RETENTION_MS_CONFIG).stream())
@@ -177,7 +178,7 @@ public final class LocalState {
                 .orElse(Duration.ofMillis(DEFAULT_MILLIS));
     }
 
-    /** The same for a known {@code delete.retention.ms}. */
+    /** Returns the maximum age of a reusable store for a given {@code delete.retention.ms}. */
     static Duration oldest(long tombstoneMillis) {
         return Duration.ofMillis(tombstoneMillis / 2);
     }

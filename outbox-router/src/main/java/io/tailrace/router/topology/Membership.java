@@ -13,31 +13,35 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The static members of this instance in the router's group: one for each stream thread. Stateless, any thread. */
+/**
+ * Names this router's static consumer group members, one per stream thread, and removes the members of dead threads.
+ *
+ * <p>A router does not leave the group at shutdown, because each restart would then move state stores. Thread-safe.
+ */
 public final class Membership {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     private static final int PATIENCE_MILLIS = 5_000;
 
-    /** Before the number that Kafka Streams gives a thread; it ends the instance id of its member with the same one. */
+    /** Precedes the thread number, which Kafka Streams also appends to the thread's {@code group.instance.id}. */
     private static final String THREAD = "-StreamThread-";
 
-    /** Values that the default of router.instance-id has on many machines. */
+    /** Default values of {@code router.instance-id} that many machines share. */
     private static final Set<String> NOT_UNIQUE = Set.of("tailrace-1", "localhost", "localhost.localdomain");
 
     private final Admin admin;
     private final String group;
     private final String instance;
 
-    /** @param admin the caller's */
+    /** @param admin closed by the caller */
     public Membership(Admin admin, TailraceConfig config) {
         this.admin = admin;
         this.group = config.namespace().routerApplicationId();
         this.instance = instance(config);
     }
 
-    /** What the ids of this instance's members begin with. */
+    /** Returns the prefix of the {@code group.instance.id} of this router's members. */
     static String instance(TailraceConfig config) {
         String id = config.router().instanceId();
         return config.namespace().routerApplicationId() + "."
@@ -45,9 +49,9 @@ public final class Membership {
     }
 
     /**
-     * Returns when the coordinator of the group has answered.
+     * Checks that the group coordinator responds.
      *
-     * @throws KafkaException when it does not
+     * @throws KafkaException if it does not
      */
     void askCoordinator() {
         ListConsumerGroupOffsetsOptions options = new ListConsumerGroupOffsetsOptions().timeoutMs(PATIENCE_MILLIS);
@@ -59,9 +63,9 @@ public final class Membership {
     }
 
     /**
-     * Takes the member of a thread of ours out of the group.
+     * Removes a stream thread's member from the group.
      *
-     * @throws KafkaException when the cluster does not answer
+     * @throws KafkaException if the cluster is unreachable
      */
     void leave(String threadName) {
         int at = threadName.lastIndexOf(THREAD);
@@ -74,7 +78,7 @@ public final class Membership {
         try {
             Ask.await(admin.removeMembersFromConsumerGroup(group, options).memberResult(member));
         } catch (UnknownMemberIdException gone) {
-            LOG.debug("{} has left the group by itself", member, gone);
+            LOG.debug("{} has already left the group", member, gone);
         }
     }
 }

@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What happens when a stream thread dies. Its transaction was never committed, so its rows are as they were: another thread takes its
- * place after a wait that grows while threads die. The successor waits, and not the dying thread, which still has its transaction to
- * abort: as long as that is open, readers of everything it has written stand still. Thread-safe.
+ * Replaces a failed Kafka Streams thread with exponential backoff, or shuts the router down if the error is fatal.
+ *
+ * <p>The failed thread's transaction is aborted, so its rows are processed again. The backoff runs in the replacement
+ * thread, because the failed thread's open transaction blocks all readers of its output. Thread-safe.
  */
 final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
 
@@ -32,13 +33,13 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
 
     private static final long FIRST_WAIT_MILLIS = 100;
 
-    /** After an outage of Kafka all go on within so long. */
+    /** Bounds the recovery time after a Kafka outage. */
     private static final long LONGEST_WAIT_MILLIS = 10_000;
 
-    /** Each death takes the partitions of the thread away from it, and their stores are read anew. */
+    /** Longer for other errors, because each failure reassigns the thread's partitions and restores their stores. */
     private static final long LONGEST_WAIT_BETWEEN_DEATHS_MILLIS = 60_000;
 
-    /** A thread that lived for so long has worked. */
+    /** The backoff is reset after this long without a failure. */
     private static final long CALM_MILLIS = 3 * LONGEST_WAIT_BETWEEN_DEATHS_MILLIS;
 
     private final Runnable wouldStart;
@@ -47,7 +48,7 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
     private final LongSupplier millis;
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** Guarded by {@code this}, as all below. */
+    /** This field and those below are guarded by {@code this}. */
     private final Queue<String> dead = new ArrayDeque<>();
 
     private int deaths;
@@ -56,13 +57,11 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
     private boolean isOver = true;
 
     /**
-     * Watches.
-     *
-     * @param wouldStart throws {@link StartRefused} if a start would be refused now
-     * @param leaveGroup takes the name of a thread and its member out of the group: a static member stays in it when it dies, and
-     *     keeps its partitions from its successor, which has another name, until its session is over
-     * @param state hears what the router waits for, or why it has given up
-     * @param millis a clock that nobody sets
+     * @param wouldStart repeats the startup checks; throws {@link StartRefused} if they fail
+     * @param leaveGroup removes the named thread's static member from the group. Otherwise the member would keep its
+     *     partitions from the replacement until its session times out, by default after 45 s.
+     * @param state receives health changes and their reasons
+     * @param millis a monotonic clock
      */
     Outages(Runnable wouldStart, Consumer<String> leaveGroup, BiConsumer<State, String> state, LongSupplier millis) {
         this.wouldStart = wouldStart;
@@ -71,11 +70,14 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         this.millis = millis;
     }
 
-    /** Every thread has its partitions. Whether it can work shows later: the wait after the next death is none the shorter. */
+    /**
+     * Called when all threads have their partitions. Does not reset the backoff, because the first record may fail
+     * again.
+     */
     synchronized void over() {
         if (!isOver) {
             isOver = true;
-            LOG.info("Router goes on");
+            LOG.info("Router recovered from the thread failure");
         }
     }
 
@@ -83,7 +85,7 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
     public StreamThreadExceptionResponse handle(Throwable error) {
         Optional<String> hopeless = hopeless(error);
         if (hopeless.isPresent()) {
-            LOG.error("Router has given up: {}", hopeless.get());
+            LOG.error("Router stopped after a fatal error: {}", hopeless.get());
             state.accept(State.FAILED, hopeless.get());
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
         }
@@ -99,31 +101,31 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         kind = Failures.kindOf(error).orElse(null);
         dead.add(thread);
         if (deaths == 1) {
-            LOG.error("Router thread ended; nothing it did was committed, another begins where it began", error);
+            LOG.error("Router thread failed; a new thread resumes from the last commit", error);
         } else if (isOver) {
-            LOG.warn("Router thread ended again, {} times in a row: {}", deaths, describe(error));
+            LOG.warn("Router thread failed again, {} times in a row: {}", deaths, describe(error));
         }
         isOver = false;
     }
 
     /**
-     * Called by a thread before it joins the group; returns at once unless it takes the place of a dead one.
+     * Delays a replacement thread before it joins the group. Returns at once for other threads.
      *
-     * @throws StartRefused if a start would be refused: the thread dies of it, and the router gives up
+     * @throws StartRefused if the startup checks fail, which stops the router
      */
     void beforeJoining() {
         int tries = deaths();
         if (tries == 0) {
             return;
         }
-        // While the cluster does not answer this thread would only die as well.
+        // Retry until the cluster responds, because this thread would otherwise fail too.
         for (; !closed(); tries++) {
             pause(Math.min(longestWait(), FIRST_WAIT_MILLIS << Math.min(tries - 1, 10)));
             try {
                 buryTheDead();
                 return;
             } catch (KafkaException unreachable) {
-                LOG.debug("The cluster cannot be asked, so this is an outage", unreachable);
+                LOG.debug("Kafka is unreachable; the replacement thread keeps waiting", unreachable);
                 if (Failures.needsOperator(unreachable)) {
                     state.accept(State.WAITING, describe(unreachable));
                 }
@@ -131,7 +133,7 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         }
     }
 
-    /** One thread at a time: a successor may bear the name of a dead one, and must not be taken out of the group in its place. */
+    /** Synchronized, because a replacement may reuse a failed thread's name and must not be removed in its place. */
     private synchronized void buryTheDead() {
         if (dead.isEmpty()) {
             return;
@@ -143,7 +145,7 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         }
     }
 
-    /** Ends every wait. */
+    /** Wakes all threads that are in backoff. */
     @Override
     public void close() {
         closing.countDown();
@@ -170,7 +172,10 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
         }
     }
 
-    /** What no other thread of this process would do better: a start that would be refused, and a library that cannot be loaded. */
+    /**
+     * Returns a message if a new thread cannot help: the instance is fenced, a startup check fails or a library cannot
+     * be loaded.
+     */
     private static Optional<String> hopeless(Throwable error) {
         // Joining again would fence the other router in turn.
         if (Failures.causes(error).anyMatch(FencedInstanceIdException.class::isInstance)) {
@@ -182,10 +187,10 @@ final class Outages implements StreamsUncaughtExceptionHandler, AutoCloseable {
                 .findFirst()
                 .map(cause -> cause instanceof StartRefused
                         ? String.valueOf(cause.getMessage())
-                        : "a library cannot be loaded, start the process anew when that is mended: " + cause);
+                        : "a library cannot be loaded; fix the cause and restart the process: " + cause);
     }
 
-    /** The innermost message names the culprit best. */
+    /** Uses the root cause, whose message is the most specific. */
     private static String describe(Throwable error) {
         Throwable root = Failures.causes(error).reduce((outer, inner) -> inner).orElse(error);
         return root.getClass().getSimpleName() + ": " + root.getMessage() + KafkaErrors.advice(error);

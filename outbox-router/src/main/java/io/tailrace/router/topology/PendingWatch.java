@@ -25,9 +25,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Looks what the raw topics hold behind the router's committed offsets: what is before them is delivered, on a lane or parked, and its
- * outcome committed with the offset. Exact while little waits; of a long backlog it reads the beginning, which holds the oldest row, and
- * takes the rest to be mixed like that.
+ * Periodically measures the router's backlog in the raw topics, for the metrics of pending rows.
+ *
+ * <p>The backlog is the rows after the router's committed offsets. A short backlog is counted exactly. A long one is
+ * extrapolated from its first records, which include the oldest row.
  */
 public final class PendingWatch implements AutoCloseable {
 
@@ -35,7 +36,7 @@ public final class PendingWatch implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Of one partition in one look. */
+    /** Per partition and measurement. */
     private static final int MOST_ROWS = 200;
 
     private static final int FETCH_BYTES = 256 << 10;
@@ -48,11 +49,11 @@ public final class PendingWatch implements AutoCloseable {
     private final PeriodicTask lookout;
 
     /**
-     * Starts to look.
+     * Starts the background task.
      *
-     * @param admin the caller's, to be closed after this
-     * @param group of the router
-     * @param topics raw ones
+     * @param admin closed by the caller, after this monitor
+     * @param group the router's consumer group
+     * @param topics the raw topics
      */
     public PendingWatch(Admin admin, KafkaConfig kafka, String group, Set<String> topics, PendingRows pending) {
         this(admin, kafka, group, topics, pending, LOOK_EVERY);
@@ -90,7 +91,7 @@ public final class PendingWatch implements AutoCloseable {
         Map<TopicPartition, Long> committed = new HashMap<>();
         Ask.committed(admin, group).forEach((partition, at) -> committed.put(partition, at.offset()));
         committed.keySet().removeIf(partition -> !topics.contains(partition.topic()));
-        // All of them, all the time: the consumer warns of every answer for one that it has no more.
+        // Keep all partitions assigned, because the consumer warns about responses for unassigned ones.
         if (!consumer.assignment().equals(committed.keySet())) {
             consumer.assign(committed.keySet());
         }
@@ -107,7 +108,7 @@ public final class PendingWatch implements AutoCloseable {
         pending.saw(backlogs);
     }
 
-    /** What waits in one partition; markers of transactions take offsets and are no rows. */
+    /** Returns a partition's backlog by source. Reads records, because transaction markers also use offsets. */
     private Map<String, Backlog> behind(TopicPartition partition, long from, long end) {
         consumer.resume(List.of(partition));
         Map<String, Backlog> found = new HashMap<>();
@@ -129,7 +130,7 @@ public final class PendingWatch implements AutoCloseable {
     private static void count(Map<String, Backlog> found, ConsumerRecord<byte[], byte[]> record) {
         Headers headers = KafkaHeaders.from(record.headers());
         if (headers.kind().filter(Kind.CONTROL::equals).isPresent()) {
-            return; // Word of a row, and no row.
+            return; // Control messages are not rows.
         }
         String source = headers.text(HeaderName.CE_SOURCE).orElse("");
         found.merge(source, new Backlog(1, CommitTime.of(headers).orElse(record.timestamp())), Backlog::plus);

@@ -25,28 +25,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What brokers refused although it could be sent: a record that its topic does not validate, or all records of a topic that a plug-in
- * forbids. Such a refusal ends the transaction and its stream thread, and the same row is read again. What is remembered here keeps the
- * next thread from the same death: the row becomes a dead letter, or the topic counts as down for a while. Thread-safe.
+ * Remembers the records and topics for which Kafka rejected a write, so that the router does not fail on them
+ * repeatedly.
  *
- * <p>A broker answers for a batch, and often does not say which record is at fault. Then the next producers send each record alone, until
- * one is named.
+ * <p>A rejection aborts the transaction and ends the stream thread. When the next thread reads the row again, the row
+ * becomes a dead letter, or its topic is treated as unavailable for a while. Thread-safe.
+ *
+ * <p>A broker often rejects a batch without identifying the record. New producers then send one record per batch until
+ * the record is found.
  */
 final class Refusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
 
-    /** Rows that are remembered; the oldest is forgotten first, and would only be refused once more. */
+    /** The oldest entry is evicted first. At worst, its record is rejected once more. */
     private static final int MOST_ROWS = 10_000;
 
-    /** A topic that refuses one row after another is itself the trouble: each refusal holds up all rows of a thread. */
+    /** A topic is paused after this many rejected rows, because each rejection delays all rows of a thread. */
     private static final int ROWS_BEFORE_PAUSE = 3;
 
     private static final long FIRST_PAUSE_MILLIS = 1_000;
 
     private static final long LONGEST_PAUSE_MILLIS = 600_000;
 
-    /** A record of a destination; rows may share an id. A replay is another attempt: an operator may have mended the topic for it. */
+    /**
+     * Identifies a record sent to a destination; the row id alone is not unique. Each replay counts as a new record,
+     * because an operator may have fixed the topic.
+     */
     private record Row(String topic, String id, String seq, String key, String replay) {
 
         static Row of(String topic, Headers headers) {
@@ -59,10 +64,13 @@ final class Refusals {
         }
     }
 
-    /** Until when a topic is not written, and why. */
+    /** A temporary suspension of writes to a topic, with its reason. */
     private record Pause(int refused, long until, long forgottenAt, String words) {}
 
-    /** One producer. Its first refusal counts: later ones may only follow from it. */
+    /**
+     * Tracks the send failures of one producer. Only the first rejection counts, because later ones may be caused by
+     * it.
+     */
     final class Sender {
 
         private final boolean alone;
@@ -72,16 +80,16 @@ final class Refusals {
             this.alone = alone;
         }
 
-        /** Whether each record is to have a batch of its own. */
+        /** Whether the producer must send one record per batch. */
         boolean alone() {
             return alone;
         }
 
-        /** A record was not taken. Called before its thread hears of it. */
+        /** Records a failed send. Must be called before the stream thread sees the error. */
         void failed(ProducerRecord<byte[], byte[]> record, Exception error) {
             FailureKind kind = Failures.kindOf(error).orElse(FailureKind.PASSING);
             if (kind != FailureKind.PASSING) {
-                refused(this, Row.of(record.topic(), KafkaHeaders.from(record.headers())), kind, error);
+                recordRejection(this, Row.of(record.topic(), KafkaHeaders.from(record.headers())), kind, error);
             }
         }
     }
@@ -98,7 +106,7 @@ final class Refusals {
     private final Map<String, Pause> pauses = new HashMap<>();
     private boolean nextAlone;
 
-    /** @param millis a clock that nobody sets */
+    /** @param millis a monotonic clock */
     Refusals(LongSupplier millis) {
         this.millis = millis;
     }
@@ -107,14 +115,14 @@ final class Refusals {
         return new Sender(nextAlone);
     }
 
-    /** Why this record would be refused again. */
+    /** Returns the earlier rejection of this record, if any. */
     synchronized Optional<Refusal> of(Outgoing record) {
         return rows.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(rows.get(Row.of(record.topic(), record.headers())));
     }
 
-    /** Why a topic is not to be written for now. */
+    /** Returns the reason if writes to the topic are currently paused. */
     synchronized Optional<String> of(String topic) {
         Pause pause = pauses.get(topic);
         if (pause != null && millis.getAsLong() > pause.forgottenAt()) {
@@ -126,11 +134,11 @@ final class Refusals {
                 .map(Pause::words);
     }
 
-    private synchronized void refused(Sender sender, Row row, FailureKind kind, Exception error) {
+    private synchronized void recordRejection(Sender sender, Row row, FailureKind kind, Exception error) {
         Row first = sender.first;
         if (first != null) {
             if (!sender.alone && first.topic().equals(row.topic()) && rows.remove(first) != null) {
-                // One of these, or each: the next answer is about one record.
+                // Any record of the batch may be at fault. Disable batching to find out which.
                 nextAlone = true;
             }
             return;
@@ -140,18 +148,21 @@ final class Refusals {
             refusedTopics(row.topic(), error)
                     .forEach(topic -> pause(topic, 1, "Kafka refuses its records: " + error.getMessage()));
         } else if (error instanceof InvalidTimestampException) {
-            // Of the router's clock and the topic's limits, and so of all rows alike.
-            pause(row.topic(), 1, "Kafka refuses the time of its records, compare the clocks: " + error.getMessage());
+            // Caused by the router's clock or the topic's timestamp limits, so all rows are affected.
+            pause(
+                    row.topic(),
+                    1,
+                    "Kafka refuses the record timestamps; compare the router and broker clocks: " + error.getMessage());
         } else {
             Reason reason = error instanceof RecordTooLargeException ? Reason.TOO_LARGE : Reason.REJECTED;
             rows.put(row, new Refusal(reason, "%s refused the record: %s".formatted(row.topic(), error.getMessage())));
             nextAlone = false;
-            pause(row.topic(), ROWS_BEFORE_PAUSE, "Kafka refuses one record after another: " + error.getMessage());
+            pause(row.topic(), ROWS_BEFORE_PAUSE, "Kafka repeatedly refuses records: " + error.getMessage());
             LOG.warn("Kafka refused a record: rowId={} topic={}: {}", row.id(), row.topic(), error.getMessage());
         }
     }
 
-    /** The topics that an error is about. A refused login, group or transactional id is about none. */
+    /** Returns the topics that an error concerns; none for a rejected login, group or transactional id. */
     private static Set<String> refusedTopics(String ofRecord, Exception error) {
         if (error instanceof TopicAuthorizationException named) {
             return named.unauthorizedTopics().isEmpty() ? Set.of(ofRecord) : named.unauthorizedTopics();

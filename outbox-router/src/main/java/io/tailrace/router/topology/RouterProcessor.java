@@ -19,17 +19,17 @@ import org.apache.kafka.streams.processor.api.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One task: hands records and ticks to its {@link Router}.
+ * The Kafka Streams processor that passes a task's records and timer ticks to its {@link Router}.
  *
- * <p>The tick is an alarm, set for the next instant at which something is due, and not a beat: after every punctuator that has fired
- * Kafka Streams commits, be there anything to commit or not, so a beat would cost an idle router fifty transactions a second.
+ * <p>It schedules one punctuator for the next due time instead of a fixed interval. Kafka Streams commits after every
+ * punctuation, so a fixed interval would cost an idle router fifty transactions per second.
  */
 final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], Outgoing> {
 
-    /** Backlog that is due already goes on in the next round of the thread. */
+    /** Overdue rows are processed in the thread's next loop iteration. */
     private static final long SHORTEST_ALARM_MILLIS = 1;
 
-    /** Whatever the clock does meanwhile, it is looked at again. */
+    /** Bounds the delay in noticing a clock change. */
     private static final long LONGEST_ALARM_MILLIS = 60_000;
 
     private static final Cancellable NOT_SET = () -> {};
@@ -50,7 +50,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         TaskLanes counted = assembly.metrics().opened();
 
         counts = counted;
-        // A task that is revived has an alarm that would ring its router of before.
+        // A revived task still has a punctuator that refers to its previous Router.
         alarm.cancel();
         alarmSetFor = Router.NOTHING_DUE;
         Router.Stores stores = new Router.Stores(
@@ -79,7 +79,8 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         Router opened = router;
         RecordMetadata from = context().recordMetadata().orElse(null);
         if (opened == null || from == null) {
-            throw new IllegalStateException("only sources feed the router, and only once it is open");
+            throw new IllegalStateException(
+                    "the processor is not initialized, or the record did not come from a source topic");
         }
         opened.take(assembly.rules()
                 .door()
@@ -94,7 +95,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     }
 
     private void ring(Router opened) {
-        // It has gone off: as a punctuator it would do so again and again.
+        // Punctuators repeat unless they are cancelled.
         alarm.cancel();
         alarmSetFor = Router.NOTHING_DUE;
         opened.tick();
@@ -117,7 +118,10 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         return context().schedule(Duration.ofMillis(wait), PunctuationType.WALL_CLOCK_TIME, instant -> ring(opened));
     }
 
-    /** With the present instant: retention counts from when a row was routed, not from when it began to wait. */
+    /**
+     * Uses the current time as the timestamp, so that retention starts when the row is routed, however long it has
+     * waited.
+     */
     private void forward(Outgoing outgoing) {
         Bytes key = outgoing.key();
         context()

@@ -30,7 +30,8 @@ import org.apache.kafka.streams.state.Stores;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wiring: one sub-topology, so that one task owns a key in all its topics.
+ * Defines the router's Kafka Streams topology: input topics, processor, state stores and sink. It has a single
+ * sub-topology, so one task owns a key in all input topics.
  *
  * <pre>
  *   raw.events  raw.commands  events.retry  commands.retry  <subscription>.retry …  ──► scrubber, in executors
@@ -40,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  *                       out      (the topic is named by the record)
  * </pre>
  *
- * <p>The scrubber of each source hears on both retry topics which of its rows are done; nothing is deleted there that it has not read.
+ * <p>Each source's scrubber also reads the event and command retry topics, to find finished rows. Trimming waits for it.
  *
- * <p>Every node, store and so every changelog is named by hand: names that are counted out change with the wiring, and a changelog
- * under a new name is an empty one.
+ * <p>All nodes and stores have explicit names. Generated names change with the topology, and a renamed changelog would
+ * start empty.
  */
 public final class RouterTopology {
 
@@ -59,14 +60,13 @@ public final class RouterTopology {
 
     private RouterTopology() {}
 
-    /** Wires it. */
     static Topology of(Assembly assembly) {
         return of(assembly, Stores::persistentKeyValueStore);
     }
 
-    /** @param stores by name */
+    /** @param stores returns the supplier for a store name */
     static Topology of(Assembly assembly, Function<String, KeyValueBytesStoreSupplier> stores) {
-        // Changelog records carry it, and a cluster may refuse those of rows that are old by now.
+        // Changelog records inherit this timestamp, and a cluster may reject old timestamps.
         TimestampExtractor present = (record, partitionTime) -> assembly.clock().millis();
         return new Topology()
                 .addSource(
@@ -96,7 +96,7 @@ public final class RouterTopology {
                         ROUTER);
     }
 
-    /** What the router reads. All have the same partition count and the same partitioner. */
+    /** Returns the router's input topics, which are co-partitioned. */
     public static String[] sources(Topics topics, List<String> subscriptions) {
         return Stream.concat(
                         Stream.of(
@@ -109,8 +109,9 @@ public final class RouterTopology {
     }
 
     /**
-     * What executors write of any subscription. All routers of a group read the same topics, whatever each one's configuration says of
-     * subscriptions: else a partition could be given to a member that does not want it, and none would work until all are alike.
+     * Matches the retry topic of any subscription. All routers must subscribe to the same topics, even if their
+     * configurations differ. Otherwise a member could be assigned a partition that it did not subscribe to, which
+     * stalls the group.
      */
     static Pattern retryOfSubscriptions(Topics topics) {
         String own = topics.retry(Topics.EVENTS);
@@ -119,7 +120,7 @@ public final class RouterTopology {
                 + "(?!(?:raw|events|commands|audit)\\.)(?<subscription>[a-z][a-z0-9_-]{0,59})\\.retry");
     }
 
-    /** What has no retention, and who reads it. */
+    /** Returns the topics with unlimited retention and the consumer groups that read them. */
     public static Map<String, Trimmer.Readers> trimmed(TailraceConfig config) {
         Topics topics = config.topicNames();
         Namespace namespace = config.namespace();
@@ -139,7 +140,7 @@ public final class RouterTopology {
         return Map.copyOf(readers);
     }
 
-    /** Those of a source that another process serves are found by their name. */
+    /** Includes the group name prefix, which matches the groups of sources that other processes serve. */
     private static Trimmer.Readers ofEachSource(TailraceConfig config, UnaryOperator<String> group) {
         return new Trimmer.Readers(
                 config.sources().stream()
@@ -148,7 +149,7 @@ public final class RouterTopology {
                 Set.of(group.apply("")));
     }
 
-    /** Where the stores are kept: rows whole, in a format of their own. */
+    /** Returns the specs of the stores' changelog topics, which must fit whole rows. */
     public static List<TopicSpec> changelogs(TailraceConfig config) {
         TopicsConfig topics = config.topics();
         return Stream.of(LANE_STORE, PARKED_STORE, DUE_STORE, PAST_STORE)
@@ -168,7 +169,7 @@ public final class RouterTopology {
         return value == null ? null : value.array();
     }
 
-    /** On disk and in a changelog, without a cache: what is written is small, and reading it back is rare. */
+    /** Builds a store with a changelog and no cache, because writes are small and rarely read back. */
     private static StoreBuilder<KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]>> store(
             KeyValueBytesStoreSupplier store) {
         return Stores.keyValueStoreBuilder(store, Serdes.Bytes(), Serdes.ByteArray())

@@ -19,7 +19,7 @@ import org.apache.kafka.streams.errors.StreamsException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The topology at work: its threads, from the start to the end, through outages. */
+/** Starts and stops the router's {@link KafkaStreams} instance and reports its health. */
 public final class RunningTopology implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningTopology.class);
@@ -34,14 +34,14 @@ public final class RunningTopology implements AutoCloseable {
     private final BiConsumer<State, String> state;
 
     /**
-     * Starts it.
+     * Starts the stream threads.
      *
-     * @param admin the caller's, to be closed after this
-     * @param destinations watched; they hear of refusals, and close the intake during outages
-     * @param firstOffsets of topics that come while the group has members
-     * @param wouldStart throws {@link io.tailrace.contract.StartRefused} if a start would be refused now
-     * @param state hears what the topology is doing, from its threads
-     * @throws io.tailrace.contract.StartRefused if stores cannot be kept on this machine
+     * @param admin closed by the caller, after this object
+     * @param destinations tracks rejected records and pauses consumption during outages
+     * @param firstOffsets initializes topics that are added while the group has members
+     * @param wouldStart repeats the startup checks; throws {@link io.tailrace.contract.StartRefused} if they fail
+     * @param state receives health changes, on the stream threads
+     * @throws io.tailrace.contract.StartRefused if the state directory is unusable
      */
     public RunningTopology(
             Assembly assembly,
@@ -91,7 +91,7 @@ public final class RunningTopology implements AutoCloseable {
                 () -> firstOffsets.journal().repair(admin));
     }
 
-    /** Ends every wait, then the threads; what is in an open transaction begins anew elsewhere. */
+    /** Stops the threads and saves the offset checkpoint. The next partition owner repeats any uncommitted work. */
     @Override
     public void close() {
         outages.close();
@@ -99,9 +99,7 @@ public final class RunningTopology implements AutoCloseable {
         if (streams.close(STOP_TIMEOUT)) {
             saveOffsets.run();
         } else {
-            LOG.warn(
-                    "Router did not stop within {} s; its open transaction ends by its timeout",
-                    STOP_TIMEOUT.toSeconds());
+            LOG.warn("Router did not stop within {} s; its open transaction will time out", STOP_TIMEOUT.toSeconds());
         }
     }
 
@@ -111,8 +109,8 @@ public final class RunningTopology implements AutoCloseable {
                 outages.over();
                 state.accept(State.READY, "");
             }
-            case REBALANCING -> state.accept(State.STARTING, "partitions are shared out and stores restored");
-            case ERROR -> state.accept(State.FAILED, "every thread has ended");
+            case REBALANCING -> state.accept(State.STARTING, "rebalancing partitions and restoring state stores");
+            case ERROR -> state.accept(State.FAILED, "all stream threads have failed");
             default -> LOG.debug("Kafka Streams is {}", now);
         }
     }

@@ -4,8 +4,8 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Time;
 
 /**
- * Time for Kafka Streams that only goes forward. Its timers stand at instants of the machine's clock: after that was set back by two hours
- * none would ring for two hours. Thread-safe.
+ * A monotonic clock for Kafka Streams. With the wall clock, setting the time back by two hours would delay all
+ * punctuators by two hours. Thread-safe.
  */
 final class SteadyTime implements Time {
 

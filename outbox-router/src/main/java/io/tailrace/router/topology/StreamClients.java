@@ -22,12 +22,12 @@ import org.apache.kafka.streams.KafkaClientSupplier;
 import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
 
 /**
- * Makes the Kafka clients of stream threads.
+ * Supplies Kafka Streams with the router's customized producers, consumers and admin client.
  *
- * @param gate while it is shut, no records are fetched
- * @param refusals hears of records that brokers refuse
- * @param outages keeps the successor of a dead thread out of the group until it may work
- * @param firstOffsets of topics that come while the group has members
+ * @param gate pauses the consumers during outages
+ * @param refusals receives the producers' send failures
+ * @param outages delays a replacement thread before it joins the group
+ * @param firstOffsets initializes topics that are added while the group has members
  */
 record StreamClients(
         IntakeGate gate, Refusals refusals, Outages outages, FirstOffsets firstOffsets, TailraceConfig config)
@@ -44,7 +44,7 @@ record StreamClients(
         Map<String, Object> own = new HashMap<>(settings);
         if (sender.alone()) {
             own.put(ProducerConfig.BATCH_SIZE_CONFIG, 0);
-            // How much fits a compressed batch is only guessed.
+            // The size of a compressed batch is only estimated, so it could still take several records.
             own.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         }
         return new HeardProducer(own, sender, new KeyPartitions(config), firstOffsets.journal());
@@ -67,7 +67,10 @@ record StreamClients(
         throw new UnsupportedOperationException("the router has no global stores");
     }
 
-    /** Tells of what is refused, before the stream thread hears of it and dies. */
+    /**
+     * A producer that avoids added partitions, journals committed offsets and reports send failures before they end the
+     * stream thread.
+     */
     private static final class HeardProducer extends Clients.ByteProducer {
 
         private final Refusals.Sender sender;
@@ -100,7 +103,7 @@ record StreamClients(
         }
     }
 
-    /** Makes no tasks for added partitions. Public because Kafka instantiates it. */
+    /** The Kafka Streams assignor, ignoring added partitions. Public because Kafka instantiates it. */
     public static final class Assignor extends StreamsPartitionAssignor {
         private Map<String, ?> settings = Map.of();
 

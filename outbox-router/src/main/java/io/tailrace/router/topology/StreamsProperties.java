@@ -6,17 +6,17 @@ import io.tailrace.contract.config.Problem;
 import java.util.List;
 import org.apache.kafka.streams.StreamsConfig;
 
-/** Checks {@code kafka.properties} with the definitions of Kafka Streams as well as those of the clients. */
+/** Validates {@code kafka.properties} against the definitions of both Kafka Streams and the Kafka clients. */
 public final class StreamsProperties {
 
     private StreamsProperties() {}
 
-    /** What the start of a router refuses. */
+    /** Returns the problems that prevent a router from starting. */
     public static List<Problem> problems(KafkaConfig kafka) {
         return KafkaCheck.problems(kafka, StreamsConfig.configDef());
     }
 
-    /** As {@link KafkaCheck#require}. */
+    /** Calls {@link KafkaCheck#require} with the Kafka Streams definitions. */
     public static void require(KafkaConfig kafka) {
         KafkaCheck.require(kafka, StreamsConfig.configDef());
     }

@@ -13,29 +13,32 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.streams.StreamsConfig;
 
-/** Settings of Kafka Streams that keep the promises; whatever a user's properties say, these hold. */
+/**
+ * Builds the router's Kafka Streams configuration. Settings that the delivery guarantees need override the user's
+ * properties.
+ */
 final class StreamsSettings {
 
     private static final int POLL_MILLIS = 10;
 
-    /** A destination that is gone blocks the whole thread for so long: the look before a send keeps this rare, this keeps it short. */
+    /** A send to a deleted topic blocks the stream thread for this long. {@link DestinationWatch} makes that rare. */
     private static final int MAX_BLOCK_MILLIS = 10_000;
 
     /**
-     * After that a send that the broker does not answer ends its transaction, and the rows begin anew: all others of the thread wait
-     * so long when a topic is deleted between the last look at it and a send.
+     * An unacknowledged send aborts its transaction after this time. All rows of a thread wait this long if a topic is
+     * deleted between its last check and a send.
      */
     private static final int DELIVERY_MILLIS = 12_000;
 
     private static final int REQUEST_MILLIS = 10_000;
 
-    /** Within that time the topic of a new subscription is read, whichever router leads the group. */
+    /** The maximum time until the group leader discovers a new subscription's topic. */
     private static final int METADATA_MILLIS = 60_000;
 
-    /** Beyond the commit interval. A transaction that is left open by a crash holds up readers for so long. */
+    /** Added to the commit interval. A transaction left open by a crash blocks readers until it times out. */
     private static final int TRANSACTION_MILLIS = 10_000;
 
-    /** Local stores may be half as old, see {@link LocalState}. */
+    /** Local stores are reusable for half of this time; see {@link LocalState}. */
     private static final long TOMBSTONES_MILLIS = Duration.ofDays(7).toMillis();
 
     private static final long LEAST_BUFFER_BYTES = 32L << 20;
@@ -43,14 +46,13 @@ final class StreamsSettings {
     private static final int BATCH_BYTES = 128 * 1024;
 
     /**
-     * Of a transaction nobody sees anything before its commit, and the commit sends all there is without waiting: sending rows one by one
-     * before gains nothing, and costs a request each on both sides. So this is never waited for.
+     * Lingering adds no latency in a transaction: records are invisible until the commit, which flushes at once.
+     * Sending earlier would only cost more requests.
      */
     private static final int LINGER_MILLIS_IN_TRANSACTION = 100;
 
     private StreamsSettings() {}
 
-    /** For the router of a namespace. */
     static Properties of(TailraceConfig config) {
         RouterConfig router = config.router();
         Properties settings = new Properties();
@@ -73,7 +75,7 @@ final class StreamsSettings {
                 StreamsConfig.producerPrefix(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG),
                 TRANSACTION_MILLIS + (int) router.commitInterval().toMillis());
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
-        // Kafka Streams makes the changelogs: as every later start demands them.
+        // Kafka Streams must create the changelogs with the settings that later starts verify.
         TopicSpec changelog = RouterTopology.changelogs(config).get(0);
         changelog
                 .settingsToCreate()
@@ -84,7 +86,7 @@ final class StreamsSettings {
 
     private static void consumer(Properties settings, TailraceConfig config) {
         settings.put(StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
-        // Of the main consumer only: first offsets are committed by us, and one that is lost must not be made up.
+        // Main consumer only: Tailrace commits the initial offsets, and a lost offset must not be reset silently.
         settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
         settings.put(
                 StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG), Membership.instance(config));
@@ -99,7 +101,7 @@ final class StreamsSettings {
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
-        // A record that does not fit there is refused like one that is too large.
+        // The producer rejects a record that exceeds its buffer as too large.
         settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.BUFFER_MEMORY_CONFIG),
                 Math.max(LEAST_BUFFER_BYTES, 2L * maxRequestBytes));

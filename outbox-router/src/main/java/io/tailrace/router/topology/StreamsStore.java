@@ -7,7 +7,7 @@ import io.tailrace.router.lane.ByteStore;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.jspecify.annotations.Nullable;
 
-/** Adapts a store of Kafka Streams. */
+/** Adapts a Kafka Streams key-value store to the router's {@link ByteStore} interface. */
 record StreamsStore(KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]> store) implements ByteStore {
 
     @Override

@@ -4,12 +4,15 @@ import io.tailrace.broker.Failures;
 import io.tailrace.broker.store.UnusableState;
 import org.apache.kafka.common.KafkaException;
 
-/** Tells failures of the surroundings, which are nobody's row, from a row's. */
+/** Distinguishes Kafka and state store failures from failures caused by a single row. */
 final class Thrown {
 
     private Thrown() {}
 
-    /** Whether no row is to blame: the task stops, and another begins where it began. */
+    /**
+     * Whether the error is independent of the row. The task must then restart from its last commit instead of writing a
+     * dead letter.
+     */
     static boolean isSystemic(Throwable error) {
 
         return Failures.causes(error)

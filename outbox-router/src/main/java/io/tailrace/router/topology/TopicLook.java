@@ -24,25 +24,25 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** One look at topics: does each exist, may it be written, can it be, and what does it take. Stateless. */
+/** Checks whether Kafka topics exist and are writable, and reads their maximum message size. Stateless. */
 final class TopicLook {
 
-    /** For one answer; a broker that takes longer is as good as away. */
+    /** A slower response counts as an outage. */
     private static final int PATIENCE_MILLIS = 5_000;
 
     private final Admin admin;
     private final String bootstrapServers;
 
-    /** @param bootstrapServers for the commands in details */
+    /** @param bootstrapServers used in the commands that error messages suggest */
     TopicLook(Admin admin, String bootstrapServers) {
         this.admin = admin;
         this.bootstrapServers = bootstrapServers;
     }
 
     /**
-     * Looks. Nothing is said of what is missing but that it is.
+     * Returns the current state of each topic.
      *
-     * @throws KafkaException when the cluster does not answer
+     * @throws KafkaException if the cluster is unreachable
      */
     Map<String, Destination> at(Set<String> topics) {
         List<String> names = List.copyOf(topics);
@@ -88,7 +88,7 @@ final class TopicLook {
         } catch (UnknownTopicOrPartitionException gone) {
             return Destination.down(State.MISSING, "topic is missing");
         } catch (AuthorizationException refused) {
-            // Without it nobody knows what size the topic takes.
+            // The configuration is needed for the maximum message size.
             return forbidden(topic, "read the configuration of", "DescribeConfigs");
         }
     }
@@ -96,7 +96,7 @@ final class TopicLook {
     private static Destination judge(TopicDescription description, Config config) {
         int wanted = number(config, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, 1);
         for (TopicPartitionInfo partition : description.partitions()) {
-            // As the broker counts: it never waits for more replicas than there are.
+            // The broker caps min.insync.replicas at the replica count.
             int least = Math.min(wanted, partition.replicas().size());
             if (partition.leader() == null || partition.isr().size() < least) {
                 return Destination.down(
@@ -112,7 +112,7 @@ final class TopicLook {
     private Destination forbidden(String topic, String what, String operation) {
         return Destination.down(
                 State.FORBIDDEN,
-                "this user may not %s it. %s"
+                "this user may not %s the topic. %s"
                         .formatted(what, KafkaErrors.grant(bootstrapServers, operation, "--topic " + topic)));
     }
 

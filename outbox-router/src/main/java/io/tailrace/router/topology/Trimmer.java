@@ -30,8 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shortens the topics that have no retention: what every reader has passed is deleted once nobody looks at it any more. A record is
- * only deleted behind the committed offset of each group that reads its topic; where one of them has none, nothing is.
+ * Periodically deletes old, fully consumed records from the retry and redelivery topics, which have unlimited
+ * retention.
+ *
+ * <p>Records are deleted only below the committed offsets of all groups that read the topic. If a group has no offset
+ * for a partition, that partition is not trimmed.
  */
 public final class Trimmer implements AutoCloseable {
 
@@ -39,10 +42,10 @@ public final class Trimmer implements AutoCloseable {
 
     private static final Duration EVERY = Duration.ofMinutes(10);
 
-    /** What was read is kept so long: the retry topic shows what waited, and why. */
+    /** Consumed records are kept this long, so that operators can see in the retry topic which rows waited and why. */
     public static final Duration KEPT = Duration.ofDays(1);
 
-    /** No record is that young: what the broker answers. */
+    /** The broker's result when no record has the requested timestamp or a later one. */
     private static final long NONE = -1;
 
     private final Admin admin;
@@ -50,7 +53,7 @@ public final class Trimmer implements AutoCloseable {
     private final Function<String, Set<String>> begun;
     private final Duration kept;
     private final InstantSource clock;
-    /** Groups without offsets, of which it was said. Of whoever trims, one at a time. */
+    /** Groups already logged as having no offsets. Accessed only by the trimming thread. */
     private final Set<String> lost = new HashSet<>();
 
     /** The last reported failure of each topic. */
@@ -59,10 +62,10 @@ public final class Trimmer implements AutoCloseable {
     private @Nullable PeriodicTask task;
 
     /**
-     * Who reads a topic.
+     * The consumer groups that read a topic.
      *
-     * @param known groups that must have committed
-     * @param prefixes of the names of others that may read it: those of sources that another process serves
+     * @param known groups that must have committed offsets
+     * @param prefixes name prefixes of further groups, for sources that other processes serve
      */
     public record Readers(Set<String> known, Set<String> prefixes) {
         public Readers {
@@ -70,7 +73,6 @@ public final class Trimmer implements AutoCloseable {
             prefixes = Set.copyOf(prefixes);
         }
 
-        /** These and those. */
         Readers and(Readers others) {
             return new Readers(both(known, others.known), both(prefixes, others.prefixes));
         }
@@ -85,13 +87,13 @@ public final class Trimmer implements AutoCloseable {
     }
 
     /**
-     * Makes one; {@link #start()} begins.
+     * Creates a trimmer that is idle until {@link #start()}.
      *
-     * @param admin the caller's, to be closed after this
-     * @param topics to shorten, and who reads them
-     * @param begun groups that have begun with a topic, of whichever process: the cluster does not name one that this user may not see,
-     *     nor one whose offsets have expired
-     * @param kept age up to which everything stays
+     * @param admin closed by the caller, after this trimmer
+     * @param topics the readers of each topic to trim
+     * @param begun returns all groups that have started to read a topic. The cluster's listing omits expired groups and
+     *     those that this user may not describe.
+     * @param kept younger records are never deleted
      */
     public Trimmer(
             Admin admin,
@@ -106,7 +108,7 @@ public final class Trimmer implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Trims now and then. */
+    /** Starts periodic trimming. */
     public Trimmer start() {
         task = new PeriodicTask("trimmer", EVERY, EVERY, this::trim);
         return this;
@@ -164,10 +166,10 @@ public final class Trimmer implements AutoCloseable {
     }
 
     /**
-     * Before which offset records may go; 0 if none may.
+     * Returns the offset below which records may be deleted; 0 if none may.
      *
-     * @param committed of each group that reads the partition
-     * @param firstYoung first record that is too young to go, less than 0 if there is none
+     * @param committed the offset of each group that reads the partition
+     * @param firstYoung the offset of the first record that is too recent to delete; negative if there is none
      */
     static long end(List<OptionalLong> committed, long firstYoung) {
         long passedByAll =
@@ -187,9 +189,9 @@ public final class Trimmer implements AutoCloseable {
             Map<TopicPartition, OffsetAndMetadata> committed = committed(group);
             if (committed.isEmpty() && !readers.known().contains(group) && lost.add(group)) {
                 LOG.warn(
-                        "Topic is not trimmed, a group that reads it has no offsets: topic={} group={}. Start its"
-                                + " source's executors; if that source is gone for good, write a record with the key"
-                                + " begun/{}/{} and no value to the operations topic",
+                        "Topic is not trimmed, a group that reads it has no offsets: topic={} group={}. Start the executors of "
+                                + "the group's source. If the source was removed, write a tombstone with the key begun/{}/{} to the "
+                                + "operations topic",
                         topic,
                         group,
                         group,
@@ -204,7 +206,7 @@ public final class Trimmer implements AutoCloseable {
         try {
             return Ask.committed(admin, group);
         } catch (GroupAuthorizationException denied) {
-            throw new GroupAuthorizationException("this user may not see the offsets of a reader. "
+            throw new GroupAuthorizationException("this user may not describe a consumer group that reads the topic. "
                     + KafkaErrors.grant("<broker>", "Describe", "--group " + group));
         }
     }

@@ -1,7 +1,7 @@
 /**
- * The only package that knows Kafka Streams: what the flows need of it, and no rule of theirs.
- * {@link io.tailrace.router.topology.RouterTopology} is the whole wiring; the stores here are thin coats over its stores; the rest
- * keeps it running: first offsets, destinations, outages.
+ * Runs the router on Kafka Streams. This is the only package that depends on Kafka Streams, and it contains no routing
+ * rules. {@link io.tailrace.router.topology.RouterTopology} defines the topology. The other classes adapt its stores
+ * and clients, initialize offsets, monitor topics and recover from outages.
  */
 @NullMarked
 package io.tailrace.router.topology;

@@ -82,7 +82,7 @@ class LayoutTest {
     @Test
     void rejectsNewerFormatAndTruncatedValue() {
         assertThatThrownBy(() -> LaneCodec.lane(Bytes.of(new byte[] {2, 0}))).hasMessageContaining("newer release");
-        assertThatThrownBy(() -> LaneCodec.row(Bytes.of(new byte[] {1, 9, 2}))).hasMessageContaining("torn");
+        assertThatThrownBy(() -> LaneCodec.row(Bytes.of(new byte[] {1, 9, 2}))).hasMessageContaining("corrupt");
     }
 
     @Test

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of commands, told by what the topics receive. */
+/** Tests how the topology schedules, retries and dead-letters commands. */
 class CommandBehaviourTest {
 
     private static final String COMMANDS = "shop.commands";
@@ -32,7 +32,7 @@ class CommandBehaviourTest {
     private static final String COMMANDS_DLQ = "shop.commands.dlq";
 
     @Test
-    void aCommandWaitsUntilItIsDueAndIsNeverEarly() {
+    void dispatchesCommandExactlyWhenDue() {
         try (Rig rig = new Rig(CONTEXT)) {
             Instant due = Rig.START.plusSeconds(60);
             rig.command("later", "ship-order", "k", due);
@@ -51,9 +51,9 @@ class CommandBehaviourTest {
         }
     }
 
-    /** The answer that cannot be read is parked; its row is asked for again, and its key goes on. */
+    /** The malformed reply becomes a dead letter, and its row is dispatched again after a timeout. */
     @Test
-    void anAnswerThatCannotBeReadDoesNotBlockItsKeyForEver() {
+    void malformedReplyDoesNotBlockKeyForever() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "1000", ATTEMPT, "1"));
             rig.answer(Kind.BEHIND, "b", "k", 1, "1:11", Map.of(BEHIND, "a"));
@@ -62,27 +62,25 @@ class CommandBehaviourTest {
             rig.answer(Kind.DONE, "a", "k", 1, "1:10", Map.of(TURN, "of another release"));
             List<Rig.Out> parked = rig.read(COMMANDS_DLQ);
             assertThat(parked)
-                    .as("not as the row's own")
+                    .as("keyed by origin, not by row id")
                     .extracting(Rig.Out::key)
                     .containsExactly(RETRY_ORIGIN);
             assertThat(parked.get(0).text(HeaderName.STAGE)).isEqualTo("control");
 
             rig.pass(Duration.ofMinutes(14));
-            assertThat(rig.ids(REDELIVERY)).as("an answer may take its time").isEmpty();
+            assertThat(rig.ids(REDELIVERY)).as("before the reply timeout").isEmpty();
             rig.pass(Duration.ofMinutes(3));
             List<Rig.Out> again = rig.read(REDELIVERY);
             assertThat(again).extracting(Rig.Out::id).containsExactly("a");
-            assertThat(again.get(0).text(TURN))
-                    .as("the same turn: its row knows")
-                    .isEqualTo("1");
+            assertThat(again.get(0).text(TURN)).as("the revision is unchanged").isEqualTo("1");
             rig.answer(Kind.DONE, "a", "k", 1, "1:10", Map.of());
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
         }
     }
 
-    /** The letter of a row that died stands as it is; only what tells a death takes the row's own place. */
+    /** Only a malformed reply of kind DEAD is keyed by its row id. */
     @Test
-    void anAnswerThatCannotBeReadLeavesTheLetterOfItsRowAlone() {
+    void malformedReplyDoesNotReplaceDeadLetterOfItsRow() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.DEAD, "a", "k", 1, "1:10", Map.of(REASON, "rejected"));
             rig.answer(Kind.DONE, "a", "k", 1, "1:10", Map.of(TURN, "of another release"));
@@ -93,9 +91,9 @@ class CommandBehaviourTest {
         }
     }
 
-    /** Somebody wanted something: it is kept, beside the row's own dead letter and not in its place. */
+    /** The action is keyed by its origin, so it does not replace the row's own dead letter. */
     @Test
-    void anActOfANewerReleaseIsParked() {
+    void unknownActionBecomesDeadLetter() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.control("hold", "a", "k", 1, null, null);
             rig.pipe(rig.topics.rawCommands(), Rig.raw("a", "ship-order", "k", Kind.CONTROL), "k", null);
@@ -109,7 +107,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void whatIsDueGoesBeforeARecordThatHasJustCome() {
+    void dueCommandPrecedesNewlyArrivedCommand() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.command("scheduled", "ship-order", "k", Rig.START.plusSeconds(1));
             rig.clock.advance(Duration.ofSeconds(2));
@@ -119,7 +117,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aFailedCommandIsReleasedInTimeAndThoseBehindItFollowInPlaceOrder() {
+    void retriesFailedCommandThenDispatchesBlockedOnesInOrder() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "10000", ATTEMPT, "1"));
             rig.answer(Kind.BEHIND, "c", "k", 1, "1:12", Map.of(BEHIND, "a"));
@@ -145,7 +143,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void theSameKeyOfAnotherDatabaseIsAnotherKey() {
+    void sameKeyInDifferentSourcesIsIndependent() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "10000", ATTEMPT, "1"));
             Map<HeaderName, String> theirs = Map.of(CE_SOURCE, "shop/books", WAIT, "5000", ATTEMPT, "1");
@@ -160,7 +158,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void anAnswerHeardTwiceIsNews_once() {
+    void ignoresDuplicateAndOutdatedReplies() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 2, "1:10", Map.of(WAIT, "10000"));
             rig.pass(Duration.ofSeconds(10));
@@ -171,7 +169,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aCommandThatIsGivenUpIsBuriedInItsTableAndParkedWhenTheExecutorAnswers() {
+    void invalidCommandBecomesDeadLetterAfterExecutorRejectsIt() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.command("a", "no name!", "k", Rig.START);
             List<Rig.Out> out = rig.read(COMMANDS);
@@ -189,7 +187,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aRequeueTakesTheDeadLetterAwayAndReleasesTheRowAtItsPlace() {
+    void replayRemovesDeadLetterAndDispatchesAtOriginalPlace() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.DEAD, "a", "k", 5, "1:10", Map.of(REASON, "retries-exhausted"));
             assertThat(rig.read(COMMANDS_DLQ)).hasSize(1);
@@ -206,14 +204,14 @@ class CommandBehaviourTest {
             assertThat(released.get(0).text(TURN)).isEqualTo("6");
             assertThat(released.get(0).text(PLACE)).isEqualTo("1:10");
 
-            // The death that was answered twice comes late: it speaks of a turn that is over.
+            // A late duplicate of the DEAD reply has an outdated revision.
             rig.answer(Kind.DEAD, "a", "k", 5, "1:10", Map.of(REASON, "retries-exhausted"));
             assertThat(rig.read(COMMANDS_DLQ)).isEmpty();
         }
     }
 
     @Test
-    void whatIsSaidOfARowBeforeItWasDoneParksNothingAndBlocksNobodyAfterwards() {
+    void ignoresLateRepliesForFinishedRow() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.DEAD, "a", "k", 5, "1:10", Map.of(REASON, "retries-exhausted"));
             rig.control("requeue", "a", "k", 6, "1:10", null);
@@ -230,9 +228,9 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aHeadThatItsTableDoesNotKnowAsWaitingHoldsTheKeyForNoLongerThanItTakesToAsk() {
+    void staleHeadIsDispatchedAtOnceWhenLaterRowFails() {
         try (Rig rig = new Rig(CONTEXT)) {
-            // Heard after the row was done: nothing tells that any more.
+            // A late reply for a finished row that the router no longer remembers.
             rig.answer(Kind.FAILED, "phantom", "k", 1, "1:10", Map.of(WAIT, "3600000"));
             rig.answer(Kind.FAILED, "b", "k", 1, "1:11", Map.of(WAIT, "10000"));
             rig.answer(Kind.BEHIND, "c", "k", 1, "1:12", Map.of(BEHIND, "b"));
@@ -244,7 +242,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aRowThatWasNeverStampedIsRescheduledByAFurtherCarrier() {
+    void runNowDispatchesUnstampedCommandWithoutPayload() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.command("a", "ship-order", "k", Rig.START.plusSeconds(3600));
             rig.control("run-now", "a", "k", 0, null, null);
@@ -256,7 +254,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void theCarriersOfARowThatWasRescheduledManyTimesDoNotAllComeBack() {
+    void repeatedlyRescheduledCommandIsDispatchedOnce() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.command("a", "ship-order", "k", Rig.START.plusSeconds(1));
             for (int second = 2; second <= 60; second++) {
@@ -265,8 +263,7 @@ class CommandBehaviourTest {
             for (int second = 1; second < 60; second++) {
                 rig.pass(Duration.ofSeconds(1));
                 assertThat(rig.ids(COMMANDS)).isEmpty();
-                // Carriers that were on their way already: the executor looks at the row, and each answer takes a
-                // little longer.
+                // EARLY replies to records that were already in flight, each with a slightly later due time.
                 String wait = Long.toString(60_000 - second * 1_000L + second);
                 Headers early = Rig.raw("a", "ship-order", "k", Kind.EARLY)
                         .with(SEQ, "1:" + second)
@@ -279,7 +276,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aRowThatWaitsOnALaneIsRescheduledThereAndKeepsItsPayload() {
+    void runNowKeepsPayloadOfWaitingRow() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "600000"));
             rig.control("run-now", "a", "k", 2, "1:10", null);
@@ -290,9 +287,9 @@ class CommandBehaviourTest {
         }
     }
 
-    /** As the table tells it: out at its old place, where its executor finds it gone, and due at its new time without a place. */
+    /** The database sends two control messages: one vacates the old place, and one schedules the row without a place. */
     @Test
-    void aRowThatIsPutOffLeavesItsLaneToThoseBehindIt() {
+    void postponedCommandUnblocksItsKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "600000"));
             rig.answer(Kind.BEHIND, "b", "k", 1, "1:11", Map.of(BEHIND, "a"));
@@ -301,7 +298,7 @@ class CommandBehaviourTest {
             assertThat(rig.ids(REDELIVERY)).containsExactly("a");
             rig.answer(Kind.DONE, "a", "k", 2, "1:10", Map.of());
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
-            // Looked at too early, it waits on: what was done is its old turn.
+            // The DONE reply applied only to the old revision, so the row is still scheduled.
             rig.pass(Duration.ofSeconds(3600));
             List<Rig.Out> due = rig.read(COMMANDS);
             assertThat(due).extracting(Rig.Out::id).containsExactly("a");
@@ -310,7 +307,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void anEarlyRowWithoutPlaceWaitsAgainAndBlocksNobody() {
+    void earlyReplyWithoutPlaceReschedulesCommand() {
         try (Rig rig = new Rig(CONTEXT)) {
             Headers early =
                     Rig.raw("a", "ship-order", "k", Kind.EARLY).with(SEQ, "1:0").with(WAIT, "5000");
@@ -324,7 +321,7 @@ class CommandBehaviourTest {
     }
 
     @Test
-    void aLaneThatIsTooLongGivesUpItsHeadByWayOfItsTable() {
+    void laneOverflowRejectsHeadThroughExecutor() {
         try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
             rig.answer(Kind.FAILED, "w", "k", 1, "1:1", Map.of(WAIT, "600000", ATTEMPT, "1"));
             for (int i = 2; i <= 4; i++) {

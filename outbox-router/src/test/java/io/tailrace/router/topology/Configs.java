@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** A configuration for tests, short waits included. */
+/** Builds Tailrace configurations with short intervals for router tests. */
 public final class Configs {
 
     private Configs() {}

@@ -11,10 +11,10 @@ import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.Stores;
 
-/** Stores that hold, when a task opens them, what another router has left: as after a move to another instance, or a restart. */
+/** Supplies in-memory state stores preloaded with another router's data, to simulate a restart or task migration. */
 final class CopiedStores implements Function<String, KeyValueBytesStoreSupplier> {
 
-    /** By store. */
+    /** The entries by store name. */
     final Map<String, Map<Bytes, byte[]>> contents = new HashMap<>();
 
     Map<Bytes, byte[]> of(String store) {

@@ -16,7 +16,7 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What follows the death of a stream thread, without the threads. */
+/** Tests the handling of stream thread failures, without real stream threads. */
 class DeadThreadsTest {
 
     private final List<String> done = Collections.synchronizedList(new ArrayList<>());
@@ -35,9 +35,9 @@ class DeadThreadsTest {
             (state, why) -> states.add(state),
             now::get);
 
-    /** Its transaction is open until it has ended, and holds up every reader of what it wrote. */
+    /** The failed thread's open transaction blocks readers until the thread ends. */
     @Test
-    void theDeadThreadDoesNotWaitItsSuccessorDoes() {
+    void backoffRunsInReplacementThread() {
         assertThat(outages.handle(new TimeoutException("late")))
                 .isEqualTo(StreamThreadExceptionResponse.REPLACE_THREAD);
         assertThat(done).isEmpty();
@@ -47,12 +47,12 @@ class DeadThreadsTest {
         assertThat(done)
                 .containsExactly("asked", "left " + Thread.currentThread().getName());
         outages.beforeJoining();
-        assertThat(done).as("nobody died since").hasSize(2);
+        assertThat(done).as("no further thread has failed").hasSize(2);
     }
 
-    /** A thread joins before it has routed a row, and may die of the first one. */
+    /** A successful join must not reset the backoff, because the first row may fail again. */
     @Test
-    void theWaitGrowsWhileThreadsJoinAndDie() {
+    void backoffGrowsWithConsecutiveFailures() {
         waited();
         waited();
         assertThat(waited()).isGreaterThanOrEqualTo(400);
@@ -69,7 +69,7 @@ class DeadThreadsTest {
     }
 
     @Test
-    void whatAStartWouldRefuseEndsTheRouter() {
+    void failedStartupCheckStopsRouter() {
         outages.handle(new TimeoutException("late"));
         wouldNotStart = new StartRefused("offsets are gone");
         assertThatThrownBy(outages::beforeJoining).isSameAs(wouldNotStart);
@@ -79,7 +79,7 @@ class DeadThreadsTest {
     }
 
     @Test
-    void aLibraryThatCannotBeLoadedIsNoOutage() {
+    void linkageErrorStopsRouter() {
         assertThat(outages.handle(new KafkaException(new NoClassDefFoundError("org/rocksdb/RocksDB"))))
                 .isEqualTo(StreamThreadExceptionResponse.SHUTDOWN_CLIENT);
         assertThat(states).containsExactly(State.FAILED);

@@ -20,7 +20,7 @@ import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
 
-/** Destinations on a real broker, without a topology. */
+/** Tests destination monitoring and creation on a real broker, without a topology. */
 @RealParts
 class DestinationWatchTest {
 
@@ -29,10 +29,10 @@ class DestinationWatchTest {
     private final IntakeGate gate = new IntakeGate(new RouterMetrics(new SimpleMeterRegistry()));
 
     @Test
-    void aTopicThatCannotBeMadeNowHoldsUpItsOwnRowsOnly(Stack stack) {
+    void failedTopicCreationAffectsOnlyThatDestination(Stack stack) {
         String existing = stack.createTopic("existing", 1);
         String wanted = stack.namespace() + ".wanted";
-        // Whoever makes topics gets no answer, as while the controllers have no quorum; the brokers answer.
+        // Topic creation fails while brokers still respond, as when the controllers have no quorum.
         Admin away = stack.admin();
         away.close();
         try (Admin admin = stack.admin();
@@ -47,12 +47,12 @@ class DestinationWatchTest {
     }
 
     @Test
-    void aTopicThatItsOwnerDeletesIsMadeAgainOnlyWhenARowAsks(Stack stack) throws Exception {
+    void recreatesDeletedTopicOnlyWhenRowNeedsIt(Stack stack) throws Exception {
         String retired = stack.namespace() + ".retired";
         try (Admin admin = stack.admin();
                 DestinationWatch watch = watch(stack, admin, admin)) {
             awaitState(watch, retired, Destination.State.WRITABLE);
-            // Looks that begin after this know of no row that asked for the topic.
+            // Wait for another check, which clears the pending request for the first topic.
             awaitState(watch, stack.namespace() + ".second", Destination.State.WRITABLE);
             admin.deleteTopics(List.of(retired)).all().get();
             awaitState(watch, stack.namespace() + ".third", Destination.State.WRITABLE);

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The order of commands that the router finds overdue. Times are seconds after the rig's start. */
+/** Tests the dispatch order of overdue commands. Times are seconds after {@link Rig#START}. */
 class DueOrderTest {
 
     private static final String COMMANDS = "shop.commands";
     private static final Duration HOUR = Duration.ofHours(1);
 
     @Test
-    void aBacklogIsDispatchedInTheOrderInWhichItFellDue() {
+    void dispatchesBacklogInDueOrder() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pass(HOUR);
             command(rig, "at 180", 1, 180);
@@ -34,7 +34,7 @@ class DueOrderTest {
     }
 
     @Test
-    void aStoredCommandWaitsForTheBacklogAfterARestart() {
+    void storedCommandWaitsForBacklogAfterRestart() {
         CopiedStores stores;
         try (Rig rig = new Rig(CONTEXT)) {
             command(rig, "stored", 0, 180);
@@ -50,7 +50,7 @@ class DueOrderTest {
     }
 
     @Test
-    void commandsWithoutRunAtKeepCommitOrderBehindABurst() {
+    void commandsWithoutRunAtKeepCommitOrderAfterBurst() {
         try (Rig rig = new Rig(CONTEXT)) {
             for (int n = 0; n < 300; n++) {
                 command(rig, "burst " + n, 0, 10);
@@ -65,7 +65,7 @@ class DueOrderTest {
     }
 
     @Test
-    void aDelayedCommandDoesNotOvertakeAnEarlierCommitBehindABurst() {
+    void delayedCommandDoesNotOvertakeEarlierCommitAfterBurst() {
         try (Rig rig = new Rig(CONTEXT)) {
             for (int n = 0; n < 300; n++) {
                 command(rig, "burst " + n, 0, 10);
@@ -80,7 +80,7 @@ class DueOrderTest {
     }
 
     @Test
-    void aBacklogDelaysNoRetryAndNoCommandForMoreThanAMinute() {
+    void backlogDelaysCommandsAtMostOneMinuteAndNeverRetries() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pass(HOUR);
             command(rig, "overdue", 0, 1_000);
@@ -98,7 +98,7 @@ class DueOrderTest {
     }
 
     @Test
-    void aCommandOfAnEarlierEpochGetsItsPlaceInTheCurrentOne() {
+    void commandFromEarlierEpochGetsPlaceInCurrentEpoch() {
         CopiedStores stores;
         try (Rig rig = new Rig(CONTEXT)) {
             command(rig, "old", 0, 60);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Whatever a row is parked for: one dead letter with the reason, the payload bit for bit, and one ERROR that says so. */
+/** Tests that each failure reason produces one dead letter with the original payload, and one ERROR log line. */
 class EachParkingTest {
 
     private static final String DLQ = "shop.events.dlq";
@@ -33,7 +33,7 @@ class EachParkingTest {
 
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace");
 
-    /** Where the row was to go, if anybody knows. */
+    /** The expected destination header; null if the row has no route. */
     private @Nullable String destination;
 
     @BeforeEach
@@ -48,7 +48,7 @@ class EachParkingTest {
     }
 
     @Test
-    void aRecordThatCannotBeRead() {
+    void deadLettersMalformedRecord() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pipe(rig.topics.rawEvents(), Headers.empty(), HUGE_KEY, "payload of row");
             assertOneLetter(rig, "malformed", 1);
@@ -56,7 +56,7 @@ class EachParkingTest {
     }
 
     @Test
-    void anEventWithoutARoute() {
+    void deadLettersEventWithoutRoute() {
         try (Rig rig = new Rig(NONE)) {
             rig.event("row", "sales.order-placed", HUGE_KEY);
             rig.pass(Duration.ofSeconds(12));
@@ -65,7 +65,7 @@ class EachParkingTest {
     }
 
     @Test
-    void anEventThatIsTooLargeForItsDestination() {
+    void deadLettersEventTooLargeForDestination() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.destinations.put("shop.events.sales", Destination.writable(100));
             rig.event("row", "sales.order-placed", HUGE_KEY);
@@ -75,7 +75,7 @@ class EachParkingTest {
     }
 
     @Test
-    void aRowAtWhichATimerThrows() {
+    void deadLettersRowThatThrowsOnRetry() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.destinations.put("shop.events.sales", Destination.down(Destination.State.MISSING, "deleted"));
             rig.event("row", "sales.order-placed", HUGE_KEY);
@@ -87,7 +87,7 @@ class EachParkingTest {
     }
 
     @Test
-    void aRowAtWhichItsArrivalThrows() {
+    void deadLettersRowThatThrowsOnArrival() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.thrownByDestinations = new IllegalStateException("a bug");
             rig.event("row", "sales.order-placed", HUGE_KEY);
@@ -97,7 +97,7 @@ class EachParkingTest {
     }
 
     @Test
-    void theHeadOfALaneThatIsTooLong() {
+    void deadLettersHeadOfOverflowingLane() {
         RoutesConfig.Rule stock = new RoutesConfig.Rule("stock.*", "shop.events.stock");
         try (Rig rig = new Rig(new LaneLimits(1, 1 << 20, 10), NONE, stock)) {
             rig.event("row", "sales.order-placed", HUGE_KEY);
@@ -107,7 +107,7 @@ class EachParkingTest {
     }
 
     @Test
-    void aMadeUpLineOfTheLogIsNone() {
+    void lineBreaksInRowCannotForgeLogLines() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pipe(
                     rig.topics.rawEvents(),

@@ -27,7 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of events, told by what the topics receive. */
+/** Tests how the topology delivers, retries and dead-letters events. */
 class EventBehaviourTest {
 
     private static final RoutesConfig.Rule SALES = new RoutesConfig.Rule("sales.*", "shop.events.sales");
@@ -36,7 +36,7 @@ class EventBehaviourTest {
     private static final String DLQ = "shop.events.dlq";
 
     @Test
-    void anEventReachesItsDestinationUntouchedWithItsPlace() {
+    void deliversEventUnchangedWithSequenceHeader() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.event("a", "sales.order-placed", "k");
 
@@ -53,7 +53,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void anEventWithoutRouteIsTriedOnceMoreWhileItsKeyWaitsAndOthersFlow() {
+    void unroutableEventIsRetriedOnceAndBlocksOnlyItsKey() {
         try (Rig rig = new Rig(NONE, SALES)) {
             rig.event("poison", "stock.counted", "k");
             rig.event("second", "sales.order-placed", "k");
@@ -88,12 +88,14 @@ class EventBehaviourTest {
     }
 
     @Test
-    void theSameKeyOfAnotherDatabaseIsAnotherKey() {
+    void sameKeyInDifferentSourcesIsIndependent() {
         try (Rig rig = new Rig(NONE, SALES)) {
             rig.event("poison", "stock.counted", "k");
             rig.event("behind", "sales.order-placed", "k");
             rig.eventOf("shop/books", "theirs", "sales.order-placed", "k");
-            assertThat(rig.ids(DESTINATION)).as("while the other is blocked").containsExactly("theirs");
+            assertThat(rig.ids(DESTINATION))
+                    .as("while the key is blocked in the first source")
+                    .containsExactly("theirs");
 
             rig.eventOf("shop/books", "their-poison", "stock.counted", "k");
             rig.eventOf("shop/books", "their-behind", "sales.order-placed", "k");
@@ -106,7 +108,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void aFollowerThatFailsBecomesTheHeadWithAttemptsOfItsOwn() {
+    void eachFailingRowOfKeyGetsItsOwnAttempts() {
         try (Rig rig = new Rig(NONE, SALES)) {
             rig.event("poison-1", "stock.counted", "k");
             rig.event("poison-2", "stock.counted", "k");
@@ -122,7 +124,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void rowsOfADestinationThatIsDownWaitWithoutAnEndAndUseNoAttempt() {
+    void rowsWaitForUnavailableDestinationWithoutUsingAttempts() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.destinations.put(DESTINATION, Destination.down(Destination.State.MISSING, "deleted"));
             rig.event("a", "sales.order-placed", "k");
@@ -146,7 +148,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void whatNoAttemptCanHelpIsParkedAtOnceWithItsReason() {
+    void permanentFailuresBecomeDeadLettersImmediately() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.event("name", "no name!", "k");
             rig.pipe(
@@ -176,7 +178,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void whatIsThrownWhileATimerFiresParksTheRowInHandAndTheLaneGoesOn() {
+    void exceptionOnRetryDeadLettersRowAndUnblocksKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.destinations.put(DESTINATION, Destination.down(Destination.State.MISSING, "deleted"));
             rig.event("a", "sales.order-placed", "k");
@@ -196,12 +198,12 @@ class EventBehaviourTest {
     }
 
     @Test
-    void aReplayLandsAtItsPlaceInABlockedLane() {
+    void replayIsOrderedByPlaceInBlockedLane() {
         try (Rig rig = new Rig(NONE, SALES)) {
             rig.event("first", "sales.order-placed", "j");
             rig.event("poison", "stock.counted", "k");
             rig.event("later", "sales.order-placed", "k");
-            // Offset 0 belongs to the first row; as a replay it goes before everything that waits on the lane of k.
+            // Place 1:0 precedes all waiting rows of key k, so the replay is delivered at once.
             Headers replay = Rig.raw("replayed", "sales.order-placed", "k", Kind.REPLAY)
                     .with(SEQ, "1:0")
                     .with(REPLAY_ID, "r-1")
@@ -210,7 +212,7 @@ class EventBehaviourTest {
             rig.pipe(rig.topics.retry("events"), replay, "k", "payload");
             assertThat(rig.ids(DESTINATION)).containsExactly("replayed");
 
-            // One whose place lies between the head and the last waits there.
+            // A replay with a place after the head does not overtake the head.
             Headers between = Rig.raw("between", "sales.order-placed", "k", Kind.REPLAY)
                     .with(SEQ, "1:2")
                     .with(REPLAY_ID, "r-2");
@@ -223,7 +225,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void ourOwnNoteOfAWaitingRowIsNeverActedOn() {
+    void ignoresOwnWaitingNotice() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pipe(
                     rig.topics.retry("events"),
@@ -236,7 +238,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void aLaneThatIsTooLongGivesUpItsHead() {
+    void laneOverflowDeadLettersHead() {
         try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), NONE, SALES)) {
             rig.event("poison", "stock.counted", "k");
             for (String id : List.of("b", "c", "d", "e")) {
@@ -249,9 +251,9 @@ class EventBehaviourTest {
         }
     }
 
-    /** An outage is no failure, however much it holds up: neither a lane nor the one of its rows without a key has a limit then. */
+    /** Lane limits do not apply during an outage, for rows with or without a key. */
     @Test
-    void anOutageThatHoldsUpMoreThanALaneMayHoldParksNobody() {
+    void destinationOutageDoesNotOverflowLane() {
         try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
             rig.destinations.put(DESTINATION, Destination.down(Destination.State.MISSING, "deleted"));
             List<String> keyed = List.of("a", "b", "c", "d", "e", "f");
@@ -271,9 +273,9 @@ class EventBehaviourTest {
         }
     }
 
-    /** As those behind the poison find it that come first after a start: it is looked at in milliseconds, but not yet. */
+    /** Right after a start, rows can arrive before the first check of their destination. */
     @Test
-    void aDestinationThatNobodyHasLookedAtParksNobodyHoweverManyWait() {
+    void uncheckedDestinationDoesNotOverflowLane() {
         try (Rig rig = new Rig(new LaneLimits(2, 1 << 20, 10), NONE, SALES)) {
             rig.destinations.put(DESTINATION, Destination.UNKNOWN);
             rig.event("poison", "stock.counted", "k");
@@ -285,7 +287,7 @@ class EventBehaviourTest {
             rig.destinations.put(DESTINATION, Destination.down(Destination.State.MISSING, "not there"));
             rig.pass(Duration.ofMillis(10));
             rig.pass(Duration.ofSeconds(12));
-            assertThat(rig.ids("shop.events.retry")).as("shown once").containsExactly("e1");
+            assertThat(rig.ids("shop.events.retry")).as("one waiting notice").containsExactly("e1");
             rig.destinations.put(DESTINATION, Destination.writable(1 << 20));
             rig.pass(Duration.ofMinutes(5));
             assertThat(rig.ids(DESTINATION)).containsExactly("e1", "e2", "e3", "e4", "e5");
@@ -294,7 +296,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void aBugThatARowBringsAboutParksThatRow() {
+    void unexpectedExceptionDeadLettersOnlyCurrentRow() {
         try (Rig rig = new Rig(CONTEXT)) {
             Headers replay = Rig.raw("replayed", "sales.order-placed", "k", Kind.REPLAY)
                     .with(SEQ, "1:0")
@@ -315,7 +317,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void whatTheStoresOrTheBrokerBringAboutParksNobody() {
+    void storeFailureStopsTaskWithoutDeadLetter() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.thrownByDestinations = new UnusableState("torn");
             assertThatThrownBy(() -> rig.event("a", "sales.order-placed", "k"))
@@ -325,7 +327,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void whatTheEngineGaveUpStaysADeadLetterHoweverOftenItIsReplayed() {
+    void rowRejectedByEngineIsDeadLetteredAgainOnReplay() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.pipe(
                     rig.topics.rawEvents(),
@@ -349,7 +351,7 @@ class EventBehaviourTest {
     }
 
     @Test
-    void aKeyOfAnyLengthHasALane() {
+    void veryLongKeysGetSeparateLanes() {
         try (Rig rig = new Rig(NONE, SALES)) {
             String key = "k".repeat(100_000);
             rig.event("poison", "stock.counted", key);

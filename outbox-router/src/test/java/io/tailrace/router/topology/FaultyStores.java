@@ -8,13 +8,13 @@ import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.Stores;
 
-/** Stores in memory of which one throws at a write: the n-th of all, as no store of Kafka Streams would, but as a bug of ours might. */
+/** Supplies in-memory state stores that throw on the n-th write across all stores, to simulate a router bug. */
 final class FaultyStores implements Function<String, KeyValueBytesStoreSupplier> {
 
     private int writesLeft = Integer.MAX_VALUE;
     private boolean hasThrown;
 
-    /** From now on counted. */
+    /** Writes are counted from this call. */
     void throwAtWrite(int nth) {
         writesLeft = nth;
     }

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a dead letter means for its key, told by what the topics receive. */
+/** Tests how a dead-lettered event stops its key, and how replay, skip and discard resume the key. */
 class HaltBehaviourTest {
 
     private static final RoutesConfig.Rule LEDGER =
@@ -30,28 +30,26 @@ class HaltBehaviourTest {
     private static final String DLQ = "shop.events.dlq";
 
     @Test
-    void aKeyStopsAtItsDeadLetterUntilThatIsReplayed() {
+    void keyStaysStoppedUntilDeadLetterIsReplayed() {
         try (Rig rig = halted()) {
             rig.pass(Duration.ofDays(1));
-            assertThat(rig.ids(DESTINATION))
-                    .as("nobody passes, whatever the time")
-                    .isEmpty();
+            assertThat(rig.ids(DESTINATION)).as("the key stays stopped").isEmpty();
 
             rig.pipe(rig.topics.retry("events"), replay("poison", "ledger.posted", "1:0"), "k", "mended");
             List<Rig.Out> out = rig.read(DESTINATION);
             assertThat(out).extracting(Rig.Out::id).containsExactly("poison", "second", "third");
             assertThat(out.get(0).headers().text(LATE))
-                    .as("nothing newer was before it")
+                    .as("no newer row was delivered first")
                     .isEmpty();
         }
     }
 
     @Test
-    void aSkippedHeadLetsTheKeyGoOnAndItsReplayIsLate() {
+    void skipResumesKeyAndLaterReplayIsMarkedLate() {
         try (Rig rig = halted()) {
             rig.pipe(rig.topics.retry("events"), command("skip", "poison", "1:0"), "k", null);
             assertThat(rig.ids(DESTINATION)).containsExactly("second", "third");
-            assertThat(rig.read(DLQ)).as("its dead letter stays").isEmpty();
+            assertThat(rig.read(DLQ)).as("the dead letter is kept").isEmpty();
 
             rig.pipe(rig.topics.retry("events"), replay("poison", "ledger.posted", "1:0"), "k", "mended");
             List<Rig.Out> out = rig.read(DESTINATION);
@@ -61,7 +59,7 @@ class HaltBehaviourTest {
     }
 
     @Test
-    void aDiscardedHeadTakesItsDeadLetterWithIt() {
+    void discardRemovesDeadLetterAndResumesKey() {
         try (Rig rig = halted()) {
             rig.pipe(rig.topics.retry("events"), command("discard", "poison", "1:0"), "k", null);
             List<Rig.Out> tombstone = rig.read(DLQ);
@@ -76,7 +74,7 @@ class HaltBehaviourTest {
     }
 
     @Test
-    void aCommandToAHeadThatHasMovedDoesNothing() {
+    void ignoresActionOnRowThatDoesNotStopKey() {
         try (Rig rig = halted()) {
             rig.pipe(rig.topics.retry("events"), command("skip", "second", "1:1"), "k", null);
             assertThat(rig.ids(DESTINATION)).as("not the head").isEmpty();
@@ -85,14 +83,17 @@ class HaltBehaviourTest {
             assertThat(rig.ids(DESTINATION)).containsExactly("second", "third");
             rig.pipe(rig.topics.retry("events"), command("discard", "poison", "1:0"), "k", null);
             assertThat(rig.read(DLQ))
-                    .as("it was skipped: its dead letter stays")
+                    .as("the skipped row keeps its dead letter")
                     .isEmpty();
         }
     }
 
-    /** A lane may hold several: each has a letter, and none may stay where nobody can name it any more. */
+    /**
+     * A lane can hold several stopped rows. A row left there without its dead letter could no longer be selected by an
+     * operator.
+     */
     @Test
-    void aHaltedRowBehindTheHeadIsDiscardedToo() {
+    void discardsStoppedRowThatIsNotHead() {
         try (Rig rig = new Rig(RoutesConfig.Default.NONE, LEDGER)) {
             poison(rig);
             Headers tooLarge =
@@ -103,18 +104,18 @@ class HaltBehaviourTest {
 
             rig.pipe(rig.topics.retry("events"), command("discard", "large", "1:1"), "k", null);
             assertThat(rig.read(DLQ)).extracting(Rig.Out::key).containsExactly("large");
-            assertThat(rig.ids(DESTINATION)).as("the key stops before it").isEmpty();
+            assertThat(rig.ids(DESTINATION)).as("the head still stops the key").isEmpty();
 
             rig.pipe(rig.topics.retry("events"), replay("poison", "ledger.posted", "1:0"), "k", "mended");
             assertThat(rig.ids(DESTINATION)).containsExactly("poison", "third");
             rig.event("fourth", "ledger.posted", "k");
-            assertThat(rig.ids(DESTINATION)).as("its lane has gone").containsExactly("fourth");
+            assertThat(rig.ids(DESTINATION)).as("the key is unblocked").containsExactly("fourth");
         }
     }
 
-    /** Somebody wanted something: it is kept, beside the row's own dead letter and not in its place. */
+    /** The action is keyed by its origin, so it does not replace the row's own dead letter. */
     @Test
-    void anActOfANewerReleaseIsParkedAndChangesNothing() {
+    void unknownActionBecomesDeadLetterAndKeyStaysStopped() {
         try (Rig rig = halted()) {
             rig.pipe(rig.topics.retry("events"), command("forget", "poison", "1:0"), "k", null);
             assertThat(rig.ids(DESTINATION)).isEmpty();
@@ -126,7 +127,7 @@ class HaltBehaviourTest {
     }
 
     @Test
-    void aLaneThatStopsRefusesWhatArrivesOverItsLimit() {
+    void fullStoppedLaneDeadLettersNewRows() {
         try (Rig rig = new Rig(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, LEDGER)) {
             poison(rig);
             rig.event("second", "ledger.posted", "k");
@@ -141,7 +142,7 @@ class HaltBehaviourTest {
 
             rig.event("fourth", "ledger.posted", "k");
             assertThat(rig.ids(DESTINATION))
-                    .as("nobody passes what was refused either")
+                    .as("the overflowed row also stops the key")
                     .isEmpty();
             rig.pipe(rig.topics.retry("events"), replay("third", "ledger.posted", "1:2"), "k", "payload of third");
             List<Rig.Out> out = rig.read(DESTINATION);
@@ -150,9 +151,9 @@ class HaltBehaviourTest {
         }
     }
 
-    /** What stops a key has its payload in its letter: on the lane there is room for others. */
+    /** The payload is kept only in the dead letter. */
     @Test
-    void aRowAtWhichAKeyStopsTakesNoMoreRoomThanItsName() {
+    void payloadOfStoppedRowDoesNotCountTowardLaneLimit() {
         try (Rig rig = new Rig(new LaneLimits(10, 2_000, 10), RoutesConfig.Default.NONE, LEDGER)) {
             rig.destinations.put(DESTINATION, Destination.writable(100));
             rig.pipe(
@@ -168,9 +169,9 @@ class HaltBehaviourTest {
         }
     }
 
-    /** Rows of a key may follow several rules: the head is given up for those that go on, and is dead like any other of its rule. */
+    /** Rows of one key can match different rules. The head's own rule decides whether its dead letter stops the key. */
     @Test
-    void aHeadThatIsGivenUpForTheLengthOfItsLaneStopsItsKeyIfItsRuleSaysSo() {
+    void overflowedHeadStopsKeyAccordingToItsRule() {
         RoutesConfig.Rule nowhere = new RoutesConfig.Rule("shop.*", "{name}").with(OnDeadLetter.HALT_KEY);
         try (Rig rig = new Rig(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, SALES, nowhere)) {
             rig.event("poison", "shop.commands", "k");
@@ -186,9 +187,8 @@ class HaltBehaviourTest {
         }
     }
 
-    /** Nobody is refused for an outage. */
     @Test
-    void anOutageRefusesNobodyWhoseKeyWouldStop() {
+    void destinationOutageDoesNotOverflowLaneUnderStopRule() {
         try (Rig rig = new Rig(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, LEDGER)) {
             rig.destinations.put(DESTINATION, Destination.down(Destination.State.FORBIDDEN, "no"));
             List<String> ids = List.of("a", "b", "c", "d", "e");
@@ -202,7 +202,7 @@ class HaltBehaviourTest {
     }
 
     @Test
-    void aRowWithoutAKeyStopsNobody() {
+    void deadLetterWithoutKeyBlocksNoRows() {
         try (Rig rig = new Rig(RoutesConfig.Default.NONE, LEDGER)) {
             rig.destinations.put(DESTINATION, Destination.writable(100));
             rig.event("poison", "ledger.posted", null);
@@ -215,13 +215,12 @@ class HaltBehaviourTest {
                     .with(CONTROL, "discard")
                     .with(TURN, "0");
             rig.pipe(rig.topics.retry("events"), discard, "poison", null);
-            assertThat(rig.read(DLQ)).as("it is on no lane").isEmpty();
+            assertThat(rig.read(DLQ)).as("the row is not in a lane").isEmpty();
         }
     }
 
-    /** The header is for consumers that must know: it is there only if it is true. */
     @Test
-    void aReplayIsLateOnlyIfNewerRowsOfItsKeyWereDelivered() {
+    void replayIsMarkedLateOnlyAfterNewerRowsOfItsKey() {
         try (Rig rig = new Rig(RoutesConfig.Default.NONE, SALES)) {
             for (String key : List.of("quiet", "busy")) {
                 rig.destinations.put("shop.events.sales", Destination.writable(100));
@@ -240,7 +239,7 @@ class HaltBehaviourTest {
         }
     }
 
-    /** A poison at the head of k, and two rows behind it. */
+    /** Returns a driver in which key k is stopped at a dead letter, with two rows waiting. */
     private static Rig halted() {
         Rig rig = new Rig(RoutesConfig.Default.NONE, LEDGER);
         poison(rig);

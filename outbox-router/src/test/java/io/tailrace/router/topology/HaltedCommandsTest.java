@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Lanes of commands, and of a subscription, at which an executor says that the key stops; told by what the topics receive. */
+/** Tests keys that stop because an executor reports a command or subscription event as dead. */
 class HaltedCommandsTest {
 
     private static final String REDELIVERY = "shop.commands.redelivery";
@@ -30,7 +30,7 @@ class HaltedCommandsTest {
     private static final String BILLED = "shop.billing.redelivery";
 
     @Test
-    void aKeyStopsAtADeadCommandWithFollowersQueuedUntilThatIsRequeued() {
+    void keyStaysStoppedUntilDeadCommandIsReplayed() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "dead", "k", 1, "1:10", Map.of(WAIT, "1000"));
             behind(rig, "b", "1:11", "dead");
@@ -41,11 +41,11 @@ class HaltedCommandsTest {
             List<Rig.Out> letters = rig.read(LETTERS);
             assertThat(letters).extracting(Rig.Out::key).containsExactly("dead");
             assertThat(letters.get(0).headers().text(HALTS))
-                    .as("it would be wrong once the key goes on")
+                    .as("the header would be outdated once the key resumes")
                     .isEmpty();
             rig.pass(Duration.ofDays(1));
             assertThat(rig.ids(REDELIVERY))
-                    .as("nobody passes, and nobody is asked")
+                    .as("no row is dispatched while the key is stopped")
                     .isEmpty();
 
             rig.control("requeue", "dead", "k", 3, "1:10", null);
@@ -55,14 +55,16 @@ class HaltedCommandsTest {
             assertThat(released.get(0).text(TURN)).isEqualTo("3");
             assertThat(released.get(0).headers().text(HALTS)).isEmpty();
             dies(rig, "dead", 2, "1:10");
-            assertThat(rig.read(LETTERS)).as("an echo of its death").isEmpty();
+            assertThat(rig.read(LETTERS))
+                    .as("a duplicate DEAD reply is ignored")
+                    .isEmpty();
             rig.answer(Kind.DONE, "dead", "k", 3, "1:10", Map.of());
             assertThat(rig.ids(REDELIVERY)).containsExactly("b", "c");
         }
     }
 
     @Test
-    void aFollowerThatComesAfterTheDeathWaitsWithoutBeingAskedForAgainAndAgain() {
+    void rowArrivingAtStoppedKeyWaitsUntilSkip() {
         try (Rig rig = new Rig(CONTEXT)) {
             dies(rig, "dead", 1, "1:10");
             behind(rig, "b", "1:11", "dead");
@@ -72,7 +74,7 @@ class HaltedCommandsTest {
             assertThat(rig.ids(REDELIVERY)).isEmpty();
             assertThat(rig.ids(LETTERS)).containsExactly("dead");
 
-            // Another database, another subscription: another key.
+            // The same key is independent in another source or subscription.
             rig.answer(Kind.FAILED, "x", "k", 1, "1:9", Map.of(HeaderName.CE_SOURCE, "shop/books", WAIT, "0"));
             billed(rig, Kind.FAILED, "y", 1, "1:12", Map.of(WAIT, "0"));
             assertThat(rig.ids(REDELIVERY)).containsExactly("x");
@@ -80,20 +82,20 @@ class HaltedCommandsTest {
 
             rig.control("skip", "dead", "k", 2, "1:10", null);
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
-            assertThat(rig.read(LETTERS)).as("its letter stays").isEmpty();
-            // An executor that was held up since before the skip.
+            assertThat(rig.read(LETTERS)).as("the dead letter is kept").isEmpty();
+            // A delayed reply from before the skip.
             dies(rig, "dead", 1, "1:10");
             rig.answer(Kind.DONE, "b", "k", 1, "1:11", Map.of());
             behind(rig, "c", "1:13", "gone-since");
-            assertThat(rig.ids(REDELIVERY)).as("the key flows").containsExactly("c");
+            assertThat(rig.ids(REDELIVERY)).as("the key is not stopped again").containsExactly("c");
             rig.control("requeue", "dead", "k", 3, "1:10", null);
             assertThat(rig.ids(REDELIVERY)).containsExactly("dead");
         }
     }
 
-    /** The follower's answer is faster than that of the death: it asks, ever more slowly, until it knows. */
+    /** The blocked row is dispatched with backoff until the DEAD reply arrives. */
     @Test
-    void aDeathThatIsHeardLaterThanItsFollowerStopsTheKeyAllTheSame() {
+    void deadReplyAfterBlockedReplyStillStopsKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             behind(rig, "b", "1:11", "dead");
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
@@ -106,9 +108,9 @@ class HaltedCommandsTest {
         }
     }
 
-    /** An executor that was asked for it answers what stands in the table, before the log has brought the word. */
+    /** An executor can report the replayed row's new state before the control message arrives through the WAL. */
     @Test
-    void aRequeueThatIsHeardAfterItsRowTakesTheLetterAwayAllTheSame() {
+    void lateReplayMessageStillRemovesDeadLetter() {
         try (Rig rig = new Rig(CONTEXT)) {
             dies(rig, "dead", 1, "1:10");
             assertThat(rig.ids(LETTERS)).containsExactly("dead");
@@ -116,13 +118,13 @@ class HaltedCommandsTest {
             assertThat(rig.ids(REDELIVERY)).contains("dead");
             rig.control("requeue", "dead", "k", 2, "1:10", null);
             assertThat(rig.read(LETTERS)).extracting(Rig.Out::value).containsExactly((String) null);
-            assertThat(rig.read(REDELIVERY)).as("it is out").isEmpty();
+            assertThat(rig.read(REDELIVERY)).as("the row is already dispatched").isEmpty();
         }
     }
 
-    /** The function is called before the letter was written: it is written, and the key goes on. */
+    /** The operator skips the row before its dead letter exists. The dead letter is still written, and the key resumes. */
     @Test
-    void aSkipThatIsFasterThanTheDeathTakesTheWordOfTheTable() {
+    void skipBeforeDeadReplyRechecksRowAndResumesKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.control("skip", "dead", "k", 2, "1:10", null);
             dies(rig, "dead", 1, "1:10");
@@ -137,20 +139,20 @@ class HaltedCommandsTest {
     }
 
     @Test
-    void aDiscardedOneIsCancelledAndItsKeyGoesOn() {
+    void cancellingAllDeadCommandsResumesKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             dies(rig, "dead", 1, "1:10");
             dies(rig, "second", 1, "1:11");
             behind(rig, "b", "1:12", "dead");
             rig.control("cancel", "second", "k", 1, "1:11", null);
-            assertThat(rig.ids(REDELIVERY)).as("it stops before that").isEmpty();
+            assertThat(rig.ids(REDELIVERY)).as("the head still stops the key").isEmpty();
             rig.control("cancel", "dead", "k", 1, "1:10", null);
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
         }
     }
 
     @Test
-    void aLaneThatStopsGivesUpWhatArrivesByWayOfItsTable() {
+    void fullStoppedLaneRejectsNewRowsThroughExecutor() {
         try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
             dies(rig, "dead", 1, "1:10");
             behind(rig, "b", "1:11", "dead");
@@ -170,14 +172,17 @@ class HaltedCommandsTest {
             rig.answer(Kind.DONE, "c", "k", 1, "1:12", Map.of());
             behind(rig, "e", "1:14", "d");
             assertThat(rig.ids(REDELIVERY))
-                    .as("nobody passes what was given up either")
+                    .as("the overflowed row also stops the key")
                     .containsExactly("c");
         }
     }
 
-    /** Before its head is dead: that would be given up for rows whose own deaths stop nobody. */
+    /**
+     * While the head is still retried, an arriving row that would stop its key is rejected. For any other row, the head
+     * is rejected.
+     */
     @Test
-    void whoIsGivenUpBehindAHeadThatFailsIsForTheArrivingRowToSay() {
+    void arrivingRowDeterminesWhichRowOverflows() {
         try (Rig rig = new Rig(new LaneLimits(2, 1 << 20, 10), CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "600000", ATTEMPT, "1"));
             behind(rig, "b", "1:11", "a");
@@ -188,9 +193,9 @@ class HaltedCommandsTest {
         }
     }
 
-    /** Word of the skip, or of the requeue, was lost with all of Kafka: the upkeep misses what waits. */
+    /** Covers a skip or replay message that was lost in Kafka, after which upkeep dispatches the overdue rows. */
     @Test
-    void aKeyThatItsTableLetsGoOnIsAskedAboutWhenARowOfItIsMissedOrFails() {
+    void stoppedHeadIsRecheckedOnUpkeepDispatchOrLaterFailure() {
         try (Rig rig = new Rig(CONTEXT)) {
             dies(rig, "dead", 1, "1:10");
             behind(rig, "b", "1:11", "dead");
@@ -201,8 +206,10 @@ class HaltedCommandsTest {
             assertThat(asked.get(0).text(TURN)).isEqualTo("1");
             assertThat(asked.get(0).text(KIND)).isEqualTo("redelivery");
             dies(rig, "dead", 1, "1:10");
-            assertThat(rig.read(LETTERS)).as("its letter is there").isEmpty();
-            assertThat(rig.ids(REDELIVERY)).as("it stops as ever").isEmpty();
+            assertThat(rig.read(LETTERS))
+                    .as("the dead letter is not written twice")
+                    .isEmpty();
+            assertThat(rig.ids(REDELIVERY)).as("the key is still stopped").isEmpty();
 
             rig.answer(Kind.FAILED, "c", "k", 1, "1:12", Map.of(WAIT, "0"));
             assertThat(rig.ids(REDELIVERY)).containsExactly("dead");
@@ -214,14 +221,14 @@ class HaltedCommandsTest {
             dies(rig, "dead", 1, "1:10");
             rig.control("wake", "dead", "k", 2, "1:10", null);
             assertThat(rig.read(REDELIVERY))
-                    .as("pending by now, says its table")
+                    .as("the row is pending again in the database")
                     .last()
                     .satisfies(out -> assertThat(out.text(TURN)).isEqualTo("2"));
         }
     }
 
     @Test
-    void anEventOfASubscriptionIsReplayedAtTheTurnOfItsDeath() {
+    void subscriptionReplayUsesRevisionOfDeadLetter() {
         try (Rig rig = new Rig(CONTEXT)) {
             halted(rig);
             billed(rig, Kind.REPLAY, "dead", 3, "1:10", Map.of());
@@ -236,12 +243,14 @@ class HaltedCommandsTest {
     }
 
     @Test
-    void anEventOfASubscriptionIsSkippedOrDiscardedByAWordInItsRetryTopic() {
+    void subscriptionEventIsSkippedOrDiscardedThroughRetryTopic() {
         for (String act : List.of("skip", "discard")) {
             try (Rig rig = new Rig(CONTEXT)) {
                 halted(rig);
                 billed(rig, Kind.CONTROL, "b", 3, "1:11", Map.of(CONTROL, act));
-                assertThat(rig.ids(BILLED)).as("the key does not stop at it").isEmpty();
+                assertThat(rig.ids(BILLED))
+                        .as("the action targets a row that is not stopped")
+                        .isEmpty();
                 billed(rig, Kind.CONTROL, "dead", 3, "1:10", Map.of(CONTROL, act));
                 assertThat(rig.ids(BILLED)).containsExactly("b");
                 assertThat(rig.read("shop.billing.dlq"))
@@ -252,13 +261,13 @@ class HaltedCommandsTest {
                 billed(rig, Kind.DONE, "b", 1, "1:11", Map.of());
                 billed(rig, Kind.BEHIND, "c", 1, "1:12", Map.of());
                 assertThat(rig.ids(BILLED))
-                        .as("an echo of its death stops nobody")
+                        .as("a duplicate DEAD reply does not stop the key")
                         .containsExactly("c");
             }
         }
     }
 
-    /** A dead event of the subscription, and one behind it. */
+    /** Stops a subscription's key at a dead event, with one event waiting. */
     private static void halted(Rig rig) {
         billed(rig, Kind.DEAD, "dead", 3, "1:10", Map.of(REASON, "rejected", HALTS, "true"));
         billed(rig, Kind.BEHIND, "b", 1, "1:11", Map.of(BEHIND, "dead"));

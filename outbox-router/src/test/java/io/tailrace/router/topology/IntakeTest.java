@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Something is thrown while a record is looked at, whichever topic it came from. */
+/** Tests how the router handles exceptions while it processes a record from each input topic. */
 class IntakeTest {
 
     private final Topics topics = new Topics(new Namespace("shop"));
@@ -61,7 +61,7 @@ class IntakeTest {
         "shop.commands.retry, failed, shop.commands.dlq, dead, shop.commands.retry-0@7",
         "shop.commands.retry, dead, shop.commands.dlq, dead, a",
     })
-    void aBugInAPlanIsTheEndOfItsRecordAndOfNothingElse(
+    void exceptionDuringPlanningFailsOnlyCurrentRecord(
             String topic, String kind, String parkedIn, String as, String under) {
         Router router = router();
         thrownByAPlan = new IllegalStateException("a bug");
@@ -75,7 +75,7 @@ class IntakeTest {
         assertThat(parked.headers().text(HeaderName.ERROR_MESSAGE)).contains("a bug");
         assertThat(parked.headers().text(HeaderName.CE_ID)).contains("a");
 
-        // Its lane, if it has one, is whole, and its answer is taken.
+        // The lane is still consistent, and later records are processed.
         router.take(record("shop.commands.retry", "done", "a"));
         router.take(record("shop.raw.events", "event", "b"));
         assertThat(sent.get(1).topic()).isEqualTo("shop.events.sales");
@@ -88,7 +88,7 @@ class IntakeTest {
         "shop.raw.commands, command",
         "shop.commands.retry, failed"
     })
-    void anOutageAndStoresThatAreOfNoUseStopTheTask(String topic, String kind) {
+    void kafkaAndStoreFailuresStopTask(String topic, String kind) {
         for (RuntimeException systemic : List.of(new TimeoutException("away"), new UnusableState("torn"))) {
             Router router = router();
             thrownByAPlan = systemic;
@@ -97,7 +97,7 @@ class IntakeTest {
         }
     }
 
-    /** What has begun is not given up: the half that was done would be committed with the dead letter. */
+    /** Writing a dead letter here would also commit the partly executed plan. */
     @ParameterizedTest
     @CsvSource({
         "shop.raw.events, event",
@@ -107,7 +107,7 @@ class IntakeTest {
         "shop.commands.retry, failed",
         "shop.commands.retry, dead",
     })
-    void whatIsThrownWhenAPlanIsCarriedOutStopsTheTaskWhateverItIs(String topic, String kind) {
+    void anyExceptionDuringPlanExecutionStopsTask(String topic, String kind) {
         Router router = router();
         RuntimeException bug = new IllegalStateException("a bug");
         thrownBySending = bug;
@@ -115,9 +115,9 @@ class IntakeTest {
         assertThat(sent).isEmpty();
     }
 
-    /** Who looks after a key does not care whether its row was bad or we were: nothing may be delivered behind it. */
+    /** The key must stop whether the row or the router caused the dead letter. */
     @Test
-    void aBugAtTheArrivalOfARowStopsAKeyThatStopsAtItsDeadLetters() {
+    void exceptionOnArrivalStopsKeyUnderStopRule() {
         RoutesConfig.Rule ledger =
                 new RoutesConfig.Rule("sales.*", "shop.events.sales", false).with(OnDeadLetter.HALT_KEY);
         Router router = router(new RoutesConfig(RoutesConfig.Default.NONE, List.of(ledger)));
@@ -167,9 +167,9 @@ class IntakeTest {
                 this::now);
     }
 
-    /** Kafka Streams revives a corrupted task with the processor that it has, and keeps its timers. */
+    /** Kafka Streams revives a corrupted task with the same processor and keeps its punctuators. */
     @Test
-    void aTaskThatIsRevivedHasOneAlarmAndThatIsItsNewRouters() {
+    void revivedTaskCancelsPreviousTimer() {
         MockProcessorContext<byte[], Outgoing> context = new MockProcessorContext<>();
         for (String name : List.of("lane", "parked", "due", "past")) {
             KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]> store = Stores.keyValueStoreBuilder(
@@ -196,7 +196,7 @@ class IntakeTest {
         sent.add(record);
     }
 
-    /** Throws once, when a flow asks for the time; and each asks while it plans. */
+    /** Throws the injected error once when called from a flow. Every flow reads the clock during planning. */
     private Instant now() {
         boolean isPlan = StackWalker.getInstance()
                 .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith("Flow")

@@ -20,14 +20,14 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.Test;
 
-/** A static member outlives the thread it belonged to, until it is taken out of the group. */
+/** Tests the removal of a dead stream thread's static member from the consumer group. */
 @RealParts
 class MembershipTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void theMemberOfADeadThreadLeavesTheGroupAndNoOther(Stack stack) {
+    void removesOnlyMemberOfGivenThread(Stack stack) {
         RoutesConfig noRoutes = new RoutesConfig(RoutesConfig.Default.NONE, List.of());
         TailraceConfig config = Configs.of(
                 stack.namespace(), stack.bootstrapServers(), 3, noRoutes, RetryPolicy.EVENTS, Path.of("unused"));
@@ -38,7 +38,7 @@ class MembershipTest {
             membership.askCoordinator();
             assertThat(members(admin, config)).containsExactly(Membership.instance(config) + "-1");
             assertThatCode(() -> membership.leave(stack.namespace() + ".router-some-id-StreamThread-2"))
-                    .as("it has gone already")
+                    .as("removing an unknown member")
                     .doesNotThrowAnyException();
             assertThat(members(admin, config)).hasSize(1);
             membership.leave(stack.namespace() + ".router-some-id-StreamThread-1");
@@ -46,7 +46,7 @@ class MembershipTest {
         }
     }
 
-    /** As the first thread of the router, which then dies. */
+    /** Joins as the router's first thread, then closes without leaving the group. */
     private static void join(TailraceConfig config, String topic) {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, config.namespace().routerApplicationId());

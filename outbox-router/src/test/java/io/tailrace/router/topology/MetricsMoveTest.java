@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The router's metrics tell what has happened. */
+/** Tests that routing, retries and dead letters update the router's metrics. */
 class MetricsMoveTest {
 
     private static final RoutesConfig.Rule SALES = new RoutesConfig.Rule("sales.*", "shop.events.sales");
 
     @Test
-    void eachMovesWithWhatItTellsOf() {
+    void eventMetricsTrackRoutingBlockingAndAttempts() {
         try (Rig rig = new Rig(NONE, SALES)) {
             assertThat(gauge(rig, "oldest.blocked.age")).isZero();
             rig.clock.advance(Duration.ofMillis(70));
@@ -43,19 +43,21 @@ class MetricsMoveTest {
             assertThat(rig.registry.get("tailrace.router.blocked").timer().count())
                     .isEqualTo(1);
             var attempts = rig.registry.get("tailrace.router.attempts").summary();
-            assertThat(attempts.count()).as("two delivered, one given up").isEqualTo(3);
+            assertThat(attempts.count()).as("two delivered, one dead letter").isEqualTo(3);
             assertThat(attempts.max()).isEqualTo(2);
         }
     }
 
     @Test
-    void aCommandThatFailsInAnExecutorIsRetriedAndOneThatIsDueTellsHowLate() {
+    void commandMetricsTrackRetriesAndLateness() {
         try (Rig rig = new Rig(NONE, SALES)) {
             Map<HeaderName, String> failed = Map.of(HeaderName.WAIT, "1000", HeaderName.ATTEMPT, "1");
             rig.answer(Kind.FAILED, "c", "k", 1, "1:7", failed);
             assertThat(counter(rig, "retried", "commands")).isEqualTo(1);
             rig.answer(Kind.FAILED, "c", "k", 1, "1:7", failed);
-            assertThat(counter(rig, "retried", "commands")).as("heard twice").isEqualTo(1);
+            assertThat(counter(rig, "retried", "commands"))
+                    .as("after a duplicate reply")
+                    .isEqualTo(1);
             rig.pass(Duration.ofSeconds(2));
             assertThat(counter(rig, "released", "commands")).isEqualTo(1);
 

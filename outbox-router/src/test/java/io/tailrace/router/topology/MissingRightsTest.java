@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 class MissingRightsTest {
 
     @Test
-    void eachTopicThatCannotBeTrimmedIsNamedOnceAndOthersAreTrimmed(Stack stack) throws Exception {
+    void logsEachUntrimmableTopicOnceAndTrimsOthers(Stack stack) throws Exception {
         List<String> topics =
                 Stream.of("a", "b", "c").map(name -> stack.createTopic(name, 1)).toList();
         Map<String, Trimmer.Readers> readers = new HashMap<>();
@@ -81,7 +81,7 @@ class MissingRightsTest {
     }
 
     @Test
-    void aHiddenTopicOfASubscriptionIsNamedOnce(Stack stack) throws Exception {
+    void logsHiddenSubscriptionTopicOnce(Stack stack) throws Exception {
         Topics names = new Topics(new Namespace(stack.namespace()));
         SubscribedTopics wanted = SubscribedTopics.of(
                 List.of("sales.*", "stock.*", "*"),
@@ -100,7 +100,7 @@ class MissingRightsTest {
     }
 
     @Test
-    void aHiddenDeadLetterTopicIsNamedOnceAndAMissingOneIsNot(Stack stack, @TempDir Path state) throws Exception {
+    void logsHiddenDeadLetterTopicOnceAndIgnoresMissingTopic(Stack stack, @TempDir Path state) throws Exception {
         String topic = stack.createTopic("events.dlq", 1);
         RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
         try (Admin admin = stack.admin();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class PropertyRulesTest {
 
     @Test
-    void everyPropertyOfKafkaIsClassified() {
+    void everyKafkaPropertyIsClassified() {
         assertThat(Stream.of(
                                 ProducerConfig.configDef(),
                                 ConsumerConfig.configDef(),
@@ -38,7 +38,7 @@ class PropertyRulesTest {
                                 StreamsConfig.globalConsumerPrefix(name),
                                 StreamsConfig.adminClientPrefix(name)))
                         .filter(name -> !PropertyRules.classifies(name)))
-                .as("to be added to PropertyRules")
+                .as("Kafka properties without a rule")
                 .isEmpty();
     }
 
@@ -51,7 +51,7 @@ class PropertyRulesTest {
     }
 
     @Test
-    void aPrefixDoesNotOutrankOurSettings() {
+    void prefixedPropertyCannotOverrideRequiredSettings() {
         TailraceConfig config = Configs.of(
                         "shop",
                         "127.0.0.1:1",

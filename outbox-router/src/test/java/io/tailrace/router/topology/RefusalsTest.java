@@ -27,7 +27,7 @@ class RefusalsTest {
     private final Refusals refusals = new Refusals(now::get);
 
     @Test
-    void aRecordThatWasRefusedAloneIsNamedUntilItIsReplayed() {
+    void remembersRejectedRecordButAllowsItsReplay() {
         refuse(refusals.sender(), "orders", "a", new InvalidRecordException("no schema"));
 
         assertThat(refusals.of(outgoing("orders", "a", null))).hasValueSatisfying(refusal -> {
@@ -48,9 +48,9 @@ class RefusalsTest {
         assertThat(refusals.of(new Outgoing("orders", null, null, corrected))).isEmpty();
     }
 
-    /** A broker may answer for a whole batch with one error. */
+    /** A broker may reject a whole batch with one error. */
     @Test
-    void amongSeveralNoneIsBlamedBeforeEachWasSentAlone() {
+    void rejectedBatchDisablesBatchingUntilRecordIsIdentified() {
         InvalidRecordException error = new InvalidRecordException("no schema");
         Refusals.Sender batching = refusals.sender();
         assertThat(batching.alone()).isFalse();
@@ -62,7 +62,7 @@ class RefusalsTest {
         Refusals.Sender alone = refusals.sender();
         assertThat(alone.alone()).isTrue();
         refuse(alone, "orders", "guilty", error);
-        // Its transaction cannot be committed any more, and what had not been sent fails with the same error.
+        // The transaction has failed, so unsent records fail with the same error.
         refuse(alone, "orders", "innocent", error);
         assertThat(refusals.of(outgoing("orders", "guilty", null))).isPresent();
         assertThat(refusals.of(outgoing("orders", "innocent", null))).isEmpty();
@@ -70,7 +70,7 @@ class RefusalsTest {
     }
 
     @Test
-    void aTopicThatRefusesWhateverComesIsDownForAWhileThatGrows() {
+    void topicWideRejectionPausesTopicWithBackoff() {
         refuse(refusals.sender(), "orders", "a", new InvalidTimestampException("an hour ahead"));
         assertThat(refusals.of(outgoing("orders", "a", null))).isEmpty();
         assertThat(refusals.of("orders"))
@@ -87,7 +87,7 @@ class RefusalsTest {
     }
 
     @Test
-    void aTopicThatRefusesOneRowAfterAnotherHoldsUpTheOthersNoLonger() {
+    void repeatedRecordRejectionsPauseTopic() {
         for (String id : new String[] {"a", "b", "c"}) {
             assertThat(refusals.of("orders")).isEmpty();
             refuse(refusals.sender(), "orders", id, new InvalidRecordException("no schema"));
@@ -116,7 +116,7 @@ class RefusalsTest {
     }
 
     @Test
-    void onlyTheTopicThatKafkaNamesIsPaused() {
+    void pausesOnlyTopicNamedInError() {
         refuse(refusals.sender(), "orders", "a", new TopicAuthorizationException(Set.of("invoices")));
         refuse(refusals.sender(), "orders", "a", new SaslAuthenticationException("wrong password"));
         refuse(refusals.sender(), "orders", "a", new TransactionalIdAuthorizationException("no"));
@@ -126,7 +126,7 @@ class RefusalsTest {
     }
 
     @Test
-    void anOutageIsNoRefusal() {
+    void timeoutIsNotARejection() {
         refuse(refusals.sender(), "orders", "a", new TimeoutException("late"));
         assertThat(refusals.of(outgoing("orders", "a", null))).isEmpty();
         assertThat(refusals.of("orders")).isEmpty();

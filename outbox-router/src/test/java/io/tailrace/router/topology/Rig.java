@@ -47,7 +47,7 @@ import org.apache.kafka.streams.state.Stores;
 import org.apache.kafka.streams.test.TestRecord;
 import org.jspecify.annotations.Nullable;
 
-/** The whole topology on a test driver, with a clock and destinations to set. */
+/** Runs the router topology on a {@link TopologyTestDriver}, with a controllable clock and destination states. */
 final class Rig implements AutoCloseable {
 
     static final String SUBSCRIPTION = "billing";
@@ -58,7 +58,6 @@ final class Rig implements AutoCloseable {
 
     static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
-    /** What the subscription takes. */
     static final List<SubscriptionConfig> SUBSCRIBED =
             List.of(new SubscriptionConfig(SUBSCRIPTION, List.of("sales.subscribed")));
 
@@ -91,7 +90,7 @@ final class Rig implements AutoCloseable {
         this(limits, routes, redact, Stores::persistentKeyValueStore);
     }
 
-    /** @param stores by name */
+    /** @param stores returns the supplier for a store name */
     Rig(
             LaneLimits limits,
             RoutesConfig routes,
@@ -100,7 +99,7 @@ final class Rig implements AutoCloseable {
         this(limits, routes, redact, stores, new Instance(List.of(SUBSCRIPTION), MAX_BYTES, true));
     }
 
-    /** One that goes on with what another has left in its stores. */
+    /** Starts with the store contents of a previous router. */
     Rig(CopiedStores left, Instance instance) {
         this(
                 LaneLimits.DEFAULT,
@@ -111,11 +110,10 @@ final class Rig implements AutoCloseable {
     }
 
     /**
-     * How an instance is set up.
+     * The settings that may differ between router instances.
      *
-     * @param subscriptions that it serves
-     * @param maxBytes of a record
-     * @param exactlyOnce or at least once
+     * @param maxBytes the maximum record size
+     * @param exactlyOnce false for at-least-once processing
      */
     record Instance(List<String> subscriptions, int maxBytes, boolean exactlyOnce) {}
 
@@ -149,7 +147,7 @@ final class Rig implements AutoCloseable {
                 START);
     }
 
-    /** From now on these, as after a reload. */
+    /** Replaces the routes, as a configuration reload does. */
     void reroute(RoutesConfig routes) {
         live.become(Routes.compile(routes, live.get().retry(), topics, List.of(), new ArrayList<>()));
     }
@@ -161,12 +159,12 @@ final class Rig implements AutoCloseable {
         return destinations.getOrDefault(topic, Destination.writable(1 << 20));
     }
 
-    /** An event as the engine writes it. */
+    /** Sends an event in the engine's format. */
     void event(String id, String name, @Nullable String key) {
         pipe(topics.rawEvents(), raw(id, name, key, Kind.EVENT), key == null ? id : key, "payload of " + id);
     }
 
-    /** An event of another database than the rest are of. */
+    /** Sends an event from the given source database. */
     void eventOf(String source, String id, String name, @Nullable String key) {
         Headers headers = raw(id, name, key, Kind.EVENT).toBuilder()
                 .put(HeaderName.CE_SOURCE, source)
@@ -174,7 +172,7 @@ final class Rig implements AutoCloseable {
         pipe(topics.rawEvents(), headers, key == null ? id : key, "payload of " + id);
     }
 
-    /** A command as the engine writes it. */
+    /** Sends a command in the engine's format. */
     void command(String id, String name, @Nullable String key, Instant runAt) {
         Headers headers = raw(id, name, key, Kind.COMMAND).toBuilder()
                 .put(HeaderName.CE_TIME, clock.instant().toString())
@@ -183,7 +181,7 @@ final class Rig implements AutoCloseable {
         pipe(topics.rawCommands(), headers, key == null ? id : key, "payload of " + id);
     }
 
-    /** Word of a change to a command. */
+    /** Sends a control message for a command. */
     void control(String act, String id, @Nullable String key, int turn, @Nullable String place, @Nullable Instant at) {
         Headers.Builder headers = raw(id, "ship-order", key, Kind.CONTROL).toBuilder()
                 .put(HeaderName.CE_TIME, clock.instant().toString())
@@ -196,7 +194,7 @@ final class Rig implements AutoCloseable {
         pipe(topics.rawCommands(), headers.build(), key == null ? id : key, null);
     }
 
-    /** What an executor answers for a row. */
+    /** Sends an executor's reply for a command. */
     void answer(Kind kind, String id, @Nullable String key, int turn, String place, Map<HeaderName, String> more) {
         Headers.Builder headers = raw(id, "ship-order", key, kind).toBuilder()
                 .put(HeaderName.SEQ, "1:0")
@@ -226,7 +224,6 @@ final class Rig implements AutoCloseable {
         pipe(topic, headers, key, value, clock.instant());
     }
 
-    /** @param writtenAt when the record was written */
     void pipe(String topic, Headers headers, @Nullable String key, @Nullable String value, Instant writtenAt) {
         byte[] keyBytes = key == null ? null : Bytes.utf8(key).array();
         byte[] valueBytes = value == null ? null : Bytes.utf8(value).array();
@@ -234,13 +231,13 @@ final class Rig implements AutoCloseable {
                 .pipeInput(new TestRecord<>(keyBytes, valueBytes, KafkaHeaders.to(headers), writtenAt));
     }
 
-    /** Time passes, in one step, and the timers get their chance. */
+    /** Advances the clock in one step and fires the due timers. */
     void pass(Duration time) {
         clock.advance(time);
         driver.advanceWallClockTime(time);
     }
 
-    /** What a topic has received since the last call. */
+    /** Returns the records written to a topic since the last read. */
     List<Out> read(String topic) {
         TestOutputTopic<byte[], byte[]> output = outputs.computeIfAbsent(
                 topic,
@@ -250,12 +247,12 @@ final class Rig implements AutoCloseable {
                 .toList();
     }
 
-    /** How many values a store holds. */
+    /** Returns the number of entries in a store. */
     int stored(String store) {
         return copy().contents.getOrDefault(store, Map.of()).size();
     }
 
-    /** What the stores hold now, for another router. */
+    /** Copies the current store contents, for starting another router. */
     CopiedStores copy() {
         CopiedStores copy = new CopiedStores();
         for (String name : List.of("lane", "parked", "due", "past")) {
@@ -267,7 +264,7 @@ final class Rig implements AutoCloseable {
         return copy;
     }
 
-    /** The timestamps of what a topic has received since the last call. */
+    /** Returns the timestamps of the records written to a topic since the last read. */
     List<Instant> times(String topic) {
         return driver
                 .createOutputTopic(topic, new ByteArrayDeserializer(), new ByteArrayDeserializer())
@@ -277,7 +274,7 @@ final class Rig implements AutoCloseable {
                 .toList();
     }
 
-    /** Row ids that a topic has received since the last call. */
+    /** Returns the row ids written to a topic since the last read. */
     List<String> ids(String topic) {
         return read(topic).stream().map(Out::id).toList();
     }

@@ -20,13 +20,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Routes at work: two topics at once, other keys, own waits, and an exchange under way. */
+/** Tests routing rules in the topology: legacy topics, partition keys, per-rule retries and reloads. */
 class RouteBehaviourTest {
 
     private static final Rule MOVING = new Rule("sales.*", "new.{context}").withLegacyTopic("old.{name}.{version}");
 
     @Test
-    void duringATransitionAnEventIsInBothTopicsAndOnceOnTheAuditFeed() {
+    void writesToNewAndLegacyTopicAndAuditsOnce() {
         try (Rig rig = new Rig(CONTEXT, MOVING)) {
             rig.event("a", "sales.order.v2", "k");
 
@@ -40,7 +40,7 @@ class RouteBehaviourTest {
     }
 
     @Test
-    void whileOneOfTheTwoIsDownTheOtherGetsNothingEither() {
+    void writesToNeitherTopicWhileOneIsDown() {
         try (Rig rig = new Rig(CONTEXT, MOVING)) {
             rig.destinations.put("old.sales.order.1", Destination.down(Destination.State.MISSING, "gone"));
             rig.event("a", "sales.order", "k");
@@ -56,7 +56,7 @@ class RouteBehaviourTest {
     }
 
     @Test
-    void whatIsTooLargeForOneOfTheTwoGoesToNeither() {
+    void writesToNeitherTopicIfTooLargeForOne() {
         try (Rig rig = new Rig(CONTEXT, MOVING)) {
             rig.destinations.put("old.sales.order.1", Destination.writable(10));
             rig.event("a", "sales.order", "k");
@@ -68,7 +68,7 @@ class RouteBehaviourTest {
     }
 
     @Test
-    void anotherKeyAtTheDestinationAndNowhereElse() {
+    void customPartitionKeyAppliesOnlyToDestination() {
         Rule byTenant = new Rule("sales.*", "to").with(PartitionKey.parse("tenant-id"));
         Rule byHeader = new Rule("stock.*", "to").with(PartitionKey.parse("header:region"));
         Rule byRow = new Rule("bulk.*", "to").with(PartitionKey.parse("row-id"));
@@ -82,14 +82,14 @@ class RouteBehaviourTest {
             assertThat(out).extracting(Rig.Out::key).containsExactly("acme", "eu", "c", "k");
             assertThat(out).extracting(each -> each.text(CE_PARTITIONKEY)).containsOnly("k");
             assertThat(rig.read("shop.audit-feed"))
-                    .as("the feed stays in the order of the ordering keys, and shows no other")
+                    .as("the audit feed keeps the ordering key")
                     .extracting(Rig.Out::key)
                     .containsOnly("k");
         }
     }
 
     @Test
-    void aRuleHasWaitsOfItsOwn() {
+    void ruleOverridesRetryDelay() {
         RetryPolicy quick = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(1), 5);
         try (Rig rig = new Rig(CONTEXT, new Rule("sales.*", "sales").with(quick))) {
             rig.destinations.put("sales", Destination.down(Destination.State.MISSING, "gone"));
@@ -106,7 +106,7 @@ class RouteBehaviourTest {
     }
 
     @Test
-    void rowsThatWaitFollowTheRoutesOfTheDayOnWhichTheyGo() {
+    void waitingRowsUseReloadedRoutes() {
         try (Rig rig = new Rig(NONE, new Rule("sales.*", "yesterday"))) {
             rig.destinations.put("yesterday", Destination.down(Destination.State.MISSING, "gone"));
             rig.event("a", "sales.order", "k");
@@ -117,7 +117,7 @@ class RouteBehaviourTest {
             rig.reroute(new RoutesConfig(NONE, List.of(new Rule("*", "today"))));
             rig.event("c", "sales.order", "k");
             rig.event("other", "sales.order", "i");
-            assertThat(rig.ids("today")).as("a key that waits is not overtaken").containsExactly("other");
+            assertThat(rig.ids("today")).as("waiting rows are not overtaken").containsExactly("other");
             rig.pass(Duration.ofSeconds(12));
 
             assertThat(rig.ids("today"))
@@ -130,7 +130,7 @@ class RouteBehaviourTest {
     }
 
     @Test
-    void whereItsRuleAllowsOneAttemptAnEventThatCanGoNowhereIsNotTriedAgain() {
+    void unroutableEventIsNotRetriedIfRuleAllowsOneAttempt() {
         RetryPolicy once = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 1);
         Rule impatient = new Rule("shop.*", "{name}").with(once);
         Rule patient = new Rule("shop.raw.*", "{name}").with(new RetryPolicy(once.base(), once.cap(), 9));
@@ -140,7 +140,9 @@ class RouteBehaviourTest {
             rig.event("twice-by-default", "stock.counted", "j");
             assertThat(rig.ids("shop.events.dlq")).containsExactly("once");
             rig.pass(Duration.ofMillis(1_200));
-            assertThat(rig.ids("shop.events.dlq")).as("its rule's wait too").containsExactly("twice");
+            assertThat(rig.ids("shop.events.dlq"))
+                    .as("after the rule's retry delay")
+                    .containsExactly("twice");
             rig.pass(Duration.ofSeconds(12));
             assertThat(rig.ids("shop.events.dlq")).containsExactly("twice-by-default");
         }

@@ -31,7 +31,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the audit feed and the dead letters are told of events with and without secrets. */
+/**
+ * Tests that secrets are redacted in the audit feed and dead letters, and that scrubbing is requested for finished
+ * rows.
+ */
 class SecretsBehaviourTest {
 
     private static final String SECRET = "4711-0042";
@@ -51,7 +54,7 @@ class SecretsBehaviourTest {
             new RoutesConfig(Default.CONTEXT, List.of(new Rule("stock.noisy", "noise", false)));
 
     @Test
-    void aDeliveredEventIsCopiedWithoutItsSecretsAndEveryOtherByteIsThere() {
+    void auditCopyRedactsSecretsAndPreservesOtherBytes() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             event(rig, "a", "sales.order-placed", PAYLOAD_OF_A);
 
@@ -68,9 +71,9 @@ class SecretsBehaviourTest {
         }
     }
 
-    /** Its handler may still need the row. */
+    /** The subscription's handler may still need the row. */
     @Test
-    void theRowOfAnEventThatASubscriptionTakesIsNotSaidToBeDone() {
+    void doesNotRequestScrubForSubscribedEvent() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             event(rig, "a", "sales.subscribed", PAYLOAD_OF_A);
             event(rig, "b", "sales.order-placed", PAYLOAD_OF_A);
@@ -81,14 +84,14 @@ class SecretsBehaviourTest {
     }
 
     @Test
-    void whatHasNoSecretsIsCopiedByteForByteAndARuleMayLeaveItOut() {
+    void eventWithoutSecretsIsAuditedUnchangedUnlessDisabled() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             event(rig, "a", "stock.counted", "not even JSON " + SECRET);
             event(rig, "b", "stock.noisy", "{}");
 
             assertThat(only(rig, FEED).value()).isEqualTo("not even JSON " + SECRET);
             assertThat(rig.ids("noise")).containsExactly("b");
-            assertThat(rig.ids(RETRY)).as("nobody has anything to scrub").isEmpty();
+            assertThat(rig.ids(RETRY)).as("no scrub request").isEmpty();
         }
         try (Rig rig = new Rig(new RoutesConfig(Default.CONTEXT, false, List.of()), CARDS)) {
             event(rig, "a", "stock.counted", "{}");
@@ -98,7 +101,7 @@ class SecretsBehaviourTest {
     }
 
     @Test
-    void aPayloadThatPathsCannotBeAppliedToIsLeftOut() {
+    void auditCopyOmitsUnparsablePayload() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             event(rig, "a", "sales.order-placed", "{\"card\":\"" + SECRET);
 
@@ -112,13 +115,13 @@ class SecretsBehaviourTest {
     }
 
     @Test
-    void aDeadLetterOfAnEventWithSecretsHoldsTheWayToItsRowInsteadOfThePayload() {
+    void deadLetterWithSecretsHasOriginInsteadOfPayload() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             Headers wrongVersion = headers("a", "sales.order-placed", Kind.EVENT).toBuilder()
                     .put(HeaderName.CE_EVENTVERSION, "0")
                     .build();
             rig.pipe("shop.raw.events", wrongVersion, "k", PAYLOAD_OF_A);
-            // Nobody knows whose this is: it may be one of those with secrets.
+            // An event with an invalid name may have secrets under any rule.
             event(rig, "b", "sales order", PAYLOAD_OF_A);
             event(rig, "c", "stock.counted.v2", PAYLOAD_OF_A);
 
@@ -130,12 +133,12 @@ class SecretsBehaviourTest {
             });
             assertThat(letters.get(0).text(REASON)).isEqualTo("version-mismatch");
             assertThat(letters.get(1).text(ORIGIN_OFFSET)).isEqualTo("1");
-            assertThat(rig.ids(FEED)).as("only what is delivered").containsExactly("c");
+            assertThat(rig.ids(FEED)).as("only delivered events").containsExactly("c");
         }
     }
 
     @Test
-    void theAnswerOfAnExecutorIsParkedWithoutItsSecretsAlsoThoseItQuotes() {
+    void deadReplyIsRedactedIncludingErrorText() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             Headers answer = headers("cmd", "ship-order", Kind.DEAD).toBuilder()
                     .put(HeaderName.SEQ, "1:0")
@@ -154,9 +157,9 @@ class SecretsBehaviourTest {
         }
     }
 
-    /** The one that met it may have no secrets, and another name. */
+    /** The blocked row may have another name, and therefore other redaction rules. */
     @Test
-    void aRowThatAnotherOneMetIsAskedForWithNothingOfThatOne() {
+    void unknownBlockerIsDispatchedWithoutDataOfBlockedRow() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             answer(rig, Kind.FAILED, 1, Map.of(WAIT, "1000"));
             for (int turn = 2; turn <= 3; turn++) {
@@ -167,14 +170,14 @@ class SecretsBehaviourTest {
             Rig.Out asked = only(rig, "shop.commands.redelivery");
             assertThat(asked.id()).isEqualTo("a");
             assertThat(asked.key()).isEqualTo("k");
-            assertThat(asked.text(TURN)).as("its table is ahead").isEqualTo("0");
+            assertThat(asked.text(TURN)).as("below any stamped revision").isEqualTo("0");
             assertThat(asked.headers().entries())
                     .extracting(Headers.Entry::key)
                     .doesNotContain("api-key", "region", "ce_time", "content-type", "tailrace-xid");
             assertThat(asked.text(CE_TYPE)).isEmpty();
             assertThat(asked.text(SEQ)).isEqualTo("1:0");
 
-            // Until its executor has told the name it may be any; then it has its own secrets.
+            // Without a name, any rule may apply. Once the executor reports the name, that name's rules apply.
             for (String name : List.of("", "ship-order")) {
                 Headers dead = asked.headers().toBuilder()
                         .put(KIND, Kind.DEAD.text())
@@ -205,7 +208,7 @@ class SecretsBehaviourTest {
     }
 
     @Test
-    void aDeliveredEventWithSecretsIsNotedForTheScrubAndTheNoteIsNoReplay() {
+    void deliveryRequestsScrubAndRouterIgnoresTheRequest() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             event(rig, "a", "sales.order-placed", PAYLOAD_OF_A);
 
@@ -223,9 +226,9 @@ class SecretsBehaviourTest {
         }
     }
 
-    /** It would be found only when it is due, which may be never. */
+    /** Otherwise the row would be scrubbed only when it is due, which may be never. */
     @Test
-    void aCommandThatIsCancelledAheadOfItsTimeIsNotedForTheScrub() {
+    void cancellingScheduledCommandRequestsScrub() {
         try (Rig rig = new Rig(ROUTES, CARDS)) {
             rig.control("cancel", "a", "k", 0, null, null);
             rig.control("cancel", "on its lane", "other", 1, "1:10", null);
@@ -234,10 +237,10 @@ class SecretsBehaviourTest {
             assertThat(note.text(KIND)).isEqualTo("done");
             assertThat(note.id()).isEqualTo("a");
             assertThat(note.text(HeaderName.TURN))
-                    .as("so that it is looked for among commands")
+                    .as("the revision marks the row as a command")
                     .isEqualTo("0");
             assertThat(note.text(HeaderName.XID))
-                    .as("it may not be visible yet")
+                    .as("the cancelling transaction may not be visible yet")
                     .isEqualTo("77");
             rig.pipe("shop.commands.retry", note.headers(), "k", null);
             assertThat(rig.ids("shop.commands.dlq")).isEmpty();
@@ -265,7 +268,7 @@ class SecretsBehaviourTest {
         return out.get(0);
     }
 
-    /** All that a reader of the record sees. */
+    /** Returns the record's key, value and headers as one string. */
     private static String all(Rig.Out out) {
         return out.headers().entries().stream()
                 .map(entry -> entry.key() + "="

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class SteadyTimeTest {
 
     @Test
-    void timeGoesOnWhenTheClockIsSetBack() {
+    void advancesWhenWallClockIsSetBack() {
         long[] clock = {10_000_000, 0};
         Time machine = new Time() {
             @Override
@@ -37,7 +37,7 @@ class SteadyTimeTest {
 
         long before = clock[0];
         waitUntil(time, time.milliseconds() + 300);
-        assertThat(clock[0] - before).as("waited for by the machine's clock").isEqualTo(300);
+        assertThat(clock[0] - before).as("wait measured by the wall clock").isEqualTo(300);
     }
 
     private static void waitUntil(Time time, long deadlineMillis) {

@@ -28,9 +28,9 @@ class StreamClientsTest {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Kafka Streams polls on while it is paused, and would keep whatever it gets in memory. */
+    /** A paused Kafka Streams keeps polling and would buffer the records in memory. */
     @Test
-    void whileTheIntakeIsShutNoRecordIsHandedOut(Stack stack) throws Exception {
+    void consumerReturnsNoRecordsWhileGateIsPaused(Stack stack) throws Exception {
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         String topic = stack.createTopic("any", 3);
         List<TopicPartition> partitions =
@@ -57,7 +57,7 @@ class StreamClientsTest {
             for (int i = 0; i < 5; i++) {
                 assertThat(consumer.poll(POLL)).isEmpty();
             }
-            // As Kafka Streams does with a task that it restores, and with one that it has restored.
+            // Kafka Streams pauses a task's partitions during restoration and resumes them afterwards.
             consumer.pause(List.of(partitions.get(0), partitions.get(1)));
             consumer.resume(List.of(partitions.get(1)));
             assertThat(consumer.poll(POLL)).isEmpty();

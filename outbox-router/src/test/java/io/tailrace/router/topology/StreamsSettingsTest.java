@@ -27,9 +27,9 @@ class StreamsSettingsTest {
             RetryPolicy.EVENTS,
             Path.of("unused"));
 
-    /** Else the second start refuses what the first one made, wherever a default of the cluster is another. */
+    /** Otherwise, on a cluster with other defaults, the second start would refuse the changelogs created by the first. */
     @Test
-    void changelogsAreMadeWithEverySettingThatAStartDemands() {
+    void changelogsAreCreatedWithAllRequiredSettings() {
         Properties settings = StreamsSettings.of(config);
         String command = RouterTopology.changelogs(config).get(0).createdBy("nowhere:9092");
         String[] demanded = command.split(" --config ");
@@ -42,9 +42,9 @@ class StreamsSettingsTest {
         }
     }
 
-    /** A cluster may refuse what is older than a limit, and a row may be any age when it comes to wait. */
+    /** A cluster may reject old timestamps, and a row can be of any age when it is stored. */
     @Test
-    void aRowIsKeptWithTheTimeAtWhichItWasKept() {
+    void changelogRecordsUseCurrentTime() {
         try (Rig rig = new Rig(RoutesConfig.Default.CONTEXT)) {
             rig.destinations.put("shop.events.sales", Destination.down(Destination.State.MISSING, "gone"));
             rig.pipe(
@@ -58,7 +58,7 @@ class StreamsSettingsTest {
     }
 
     @Test
-    void everyCommitIntervalThatMayBeConfiguredFitsIntoATransaction() {
+    void transactionTimeoutExceedsMaximumCommitInterval() {
         RouterConfig router = config.router();
         RouterConfig slow = new RouterConfig(
                 router.routes(),
@@ -68,7 +68,7 @@ class StreamsSettingsTest {
                 router.threads(),
                 router.stateDirectory(),
                 router.instanceId());
-        // Refuses an interval that is longer than a transaction may take.
+        // StreamsConfig rejects a commit interval above the transaction timeout.
         Map<String, Object> producer =
                 new StreamsConfig(StreamsSettings.of(config.with(slow))).getProducerConfigs("any");
         assertThat(Integer.parseInt(String.valueOf(producer.get(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG))))

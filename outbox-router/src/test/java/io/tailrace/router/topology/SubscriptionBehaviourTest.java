@@ -19,14 +19,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of the events of a subscription, told by what its topics receive. */
+/** Tests how the topology retries, resumes and dead-letters the events of a subscription. */
 class SubscriptionBehaviourTest {
 
     private static final String REDELIVERY = "shop.billing.redelivery";
     private static final String LETTERS = "shop.billing.dlq";
 
     @Test
-    void aFailedEventIsReleasedInTimeAndThoseBehindItFollowInSeqOrder() {
+    void retriesFailedEventThenDispatchesBlockedOnesInOrder() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "a", 1, "1:10", Map.of(WAIT, "10000", ATTEMPT, "1", PLACE, "1:10"));
             answer(rig, Kind.BEHIND, "c", 1, "1:12", Map.of(BEHIND, "a", PLACE, "1:12"));
@@ -41,9 +41,9 @@ class SubscriptionBehaviourTest {
         }
     }
 
-    /** The lanes of a subscription are its own: the same row may wait for another one, or be routed, meanwhile. */
+    /** Each subscription has its own lanes, separate from those for routing. */
     @Test
-    void anEventThatWaitsForAHandlerHoldsUpNoDelivery() {
+    void waitingSubscriptionEventDoesNotBlockRouting() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "a", 1, "1:10", Map.of(WAIT, "600000", PLACE, "1:10"));
             rig.event("b", "sales.order", "k");
@@ -52,7 +52,7 @@ class SubscriptionBehaviourTest {
     }
 
     @Test
-    void aDeadOneIsParkedUnderItsSubscriptionAndAReplayComesBackAtItsSeqWithTheTurnOfItsDeath() {
+    void deadEventIsReplayedWithOriginalPlaceAndRevision() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.DEAD, "a", 3, "1:10", Map.of(REASON, "rejected", PLACE, "1:10"));
             List<Rig.Out> letters = rig.read(LETTERS);
@@ -70,13 +70,15 @@ class SubscriptionBehaviourTest {
 
             answer(rig, Kind.DONE, "a", 3, "1:10", Map.of());
             answer(rig, Kind.DEAD, "a", 3, "1:10", Map.of(REASON, "rejected", PLACE, "1:10"));
-            assertThat(rig.read(LETTERS)).as("an echo of its death").isEmpty();
+            assertThat(rig.read(LETTERS))
+                    .as("a duplicate DEAD reply is ignored")
+                    .isEmpty();
         }
     }
 
-    /** Its place is its seq, said or not: it never becomes a command. */
+    /** Without a place header, the sequence number is the place. The event must not be scheduled as a command. */
     @Test
-    void anEarlyOneRestsOnItsLane() {
+    void earlyEventKeepsWaitingInItsLane() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "a", 1, "1:10", Map.of(WAIT, "1000", PLACE, "1:10"));
             rig.pass(Duration.ofSeconds(1));
@@ -88,9 +90,9 @@ class SubscriptionBehaviourTest {
         }
     }
 
-    /** What could be sent for it would have the record of the one that waits behind it. */
+    /** The router has only the blocked event's record, which must not be sent under the blocker's id. */
     @Test
-    void oneThatIsOnNoLaneIsNotAskedForInTheNameOfAnother() {
+    void doesNotDispatchUnknownBlockingEvent() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "b", 1, "1:11", Map.of(WAIT, "1000", PLACE, "1:11"));
             rig.pass(Duration.ofSeconds(1));
@@ -103,14 +105,14 @@ class SubscriptionBehaviourTest {
         }
     }
 
-    /** It is woken by its table, through the log: with the record that it came with, and at the turn that it has by then. */
+    /** The resume message arrives through the WAL. The event keeps its stored record and takes the message's revision. */
     @Test
-    void anEventThatWasHeldIsReleasedAtTheTurnThatItsTableTells() {
+    void resumedEventIsDispatchedWithNewRevision() {
         try (Rig rig = new Rig(CONTEXT)) {
             answer(rig, Kind.FAILED, "a", 1, "1:10", Map.of(WAIT, "3155760000000", PLACE, "1:10"));
             answer(rig, Kind.BEHIND, "b", 1, "1:11", Map.of(BEHIND, "a", PLACE, "1:11"));
             rig.pass(Duration.ofMinutes(61));
-            assertThat(rig.ids(REDELIVERY)).as("its stamp is checked").containsExactly("a");
+            assertThat(rig.ids(REDELIVERY)).as("the paused row is rechecked").containsExactly("a");
             answer(rig, Kind.EARLY, "a", 1, "1:10", Map.of(WAIT, "3155760000000", PLACE, "1:10"));
             rig.pass(Duration.ofHours(23));
             assertThat(rig.ids(REDELIVERY)).isEmpty();
@@ -124,7 +126,7 @@ class SubscriptionBehaviourTest {
             assertThat(released.get(0).text(TURN)).isEqualTo("2");
             assertThat(released.get(0).value()).isEqualTo("payload of a");
             letGo(rig, Rig.SUBSCRIPTION, "a", 2, "1:10");
-            assertThat(rig.ids(REDELIVERY)).as("heard twice").isEmpty();
+            assertThat(rig.ids(REDELIVERY)).as("after a duplicate resume").isEmpty();
 
             answer(rig, Kind.DONE, "a", 2, "1:10", Map.of());
             assertThat(rig.ids(REDELIVERY)).containsExactly("b");
@@ -133,9 +135,9 @@ class SubscriptionBehaviourTest {
         }
     }
 
-    /** The answer that holds an event may be sent late: its executor stood still, or the broker did. */
+    /** A stalled executor or broker can delay the reply that pauses an event. */
     @Test
-    void anAnswerThatComesBehindTheWordToLetGoHoldsItsEventNoMore() {
+    void pauseReplyArrivingAfterResumeDoesNotPauseEvent() {
         try (Rig rig = new Rig(CONTEXT)) {
             Map<HeaderName, String> held = Map.of(WAIT, "3155760000000", PLACE, "1:10");
             letGo(rig, Rig.SUBSCRIPTION, "a", 2, "1:10");
@@ -143,13 +145,13 @@ class SubscriptionBehaviourTest {
             List<Rig.Out> released = rig.read(REDELIVERY);
             assertThat(released).extracting(Rig.Out::id).containsExactly("a");
             assertThat(released.get(0).text(TURN)).isEqualTo("1");
-            // Its table is a turn ahead, and its executor repeats that.
+            // The executor finds a newer revision in the inbox and reports it.
             answer(rig, Kind.FAILED, "a", 2, "1:10", Map.of(WAIT, "0", PLACE, "1:10"));
             assertThat(rig.read(REDELIVERY)).extracting(out -> out.text(TURN)).containsExactly("2");
 
             answer(rig, Kind.FAILED, "a", 3, "1:10", held);
             rig.pass(Duration.ofMinutes(59));
-            assertThat(rig.ids(REDELIVERY)).as("held anew").isEmpty();
+            assertThat(rig.ids(REDELIVERY)).as("paused again").isEmpty();
         }
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ThrownTest {
 
     @Test
-    void whatKafkaCausedIsKafkasHoweverItIsWrapped() {
+    void kafkaErrorsAreSystemicEvenWhenWrapped() {
         assertThat(Thrown.isSystemic(new TimeoutException())).isTrue();
         assertThat(Thrown.isSystemic(new TaskMigratedException("away"))).isTrue();
         assertThat(Thrown.isSystemic(new IllegalStateException(new StreamsException("send"))))
@@ -20,13 +20,13 @@ class ThrownTest {
     }
 
     @Test
-    void storesThatAreOfNoUseAreNobodysRow() {
+    void unusableStateIsSystemic() {
         assertThat(Thrown.isSystemic(new IllegalStateException(new UnusableState("torn"))))
                 .isTrue();
     }
 
     @Test
-    void anythingElseIsTheRows() {
+    void otherErrorsAreNotSystemic() {
         assertThat(Thrown.isSystemic(new IllegalStateException())).isFalse();
         assertThat(Thrown.isSystemic(new IOException())).isFalse();
         Exception ring = new Exception();

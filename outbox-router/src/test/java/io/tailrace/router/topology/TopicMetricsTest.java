@@ -37,7 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the metrics tell of topics, on a real broker. */
+/** Tests the dead letter and backlog metrics on a real broker. */
 @RealParts
 class TopicMetricsTest {
 
@@ -45,13 +45,13 @@ class TopicMetricsTest {
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set before each test
     private TailraceConfig config;
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set before each test
     private Admin admin;
 
-    @SuppressWarnings("NullAway.Init") // by beforeEach
+    @SuppressWarnings("NullAway.Init") // set before each test
     private KafkaProducer<byte[], byte[]> producer;
 
     @BeforeEach
@@ -72,7 +72,7 @@ class TopicMetricsTest {
     }
 
     @Test
-    void deadLettersAreCountedWhoeverWritesThemOrTakesThemAway() {
+    void deadLetterGaugesFollowExternalWritesAndTombstones() {
         letter("a", "no-route");
         letter("b", "no-route");
         letter("c", "too-large");
@@ -88,7 +88,7 @@ class TopicMetricsTest {
     }
 
     @Test
-    void rowsBehindTheCommittedOffsetsArePendingForTheirSource() throws Exception {
+    void countsUnconsumedRowsAsPendingPerSource() throws Exception {
         Topics topics = config.topicNames();
         passed(0);
         PendingRows pending =
@@ -111,7 +111,7 @@ class TopicMetricsTest {
                 producer.send(new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.to(row)));
             }
             producer.flush();
-            // An estimate: it reads the first thousand.
+            // The count is extrapolated from a sample.
             await().atMost(PATIENCE).until(() -> Math.abs(rows("shop") - 2_500) < 5);
             assertThat(age("shop")).isBetween(100.0, 200.0);
             assertThat(rows("books")).isZero();

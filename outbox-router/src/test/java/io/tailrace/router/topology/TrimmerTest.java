@@ -31,24 +31,24 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 
-/** What may be deleted, and that it is. */
+/** Tests that trimming deletes only old records that all consumer groups have read. */
 @RealParts
 class TrimmerTest {
 
     @Test
-    void nothingGoesBeforeEveryReaderHasPassedIt() {
-        assertThat(Trimmer.end(List.of(), -1)).as("nobody is known to read it").isZero();
+    void trimOffsetIsBoundedByAllReadersAndRecordAge() {
+        assertThat(Trimmer.end(List.of(), -1)).as("no known readers").isZero();
         assertThat(Trimmer.end(List.of(OptionalLong.of(7), OptionalLong.empty()), -1))
                 .isZero();
         assertThat(Trimmer.end(List.of(OptionalLong.of(7), OptionalLong.of(5)), -1))
                 .isEqualTo(5);
         assertThat(Trimmer.end(List.of(OptionalLong.of(7)), 3))
-                .as("the fourth is young")
+                .as("offset 3 is too recent")
                 .isEqualTo(3);
     }
 
     @Test
-    void recordsGoBehindTheSlowestGroup(Stack stack) throws Exception {
+    void trimsUpToSlowestGroup(Stack stack) throws Exception {
         String topic = stack.namespace() + ".trimmed";
         TopicPartition partition = new TopicPartition(topic, 0);
         String prefix = stack.namespace() + ".executor.commands.";
@@ -59,33 +59,35 @@ class TrimmerTest {
             Map<String, Readers> topics = Map.of(topic, new Readers(Set.of(prefix + "shop"), Set.of(prefix)));
 
             new Trimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), Clock.systemUTC()).trim();
-            assertThat(first(admin, partition)).as("all are young").isZero();
+            assertThat(first(admin, partition)).as("all records are too recent").isZero();
 
             Clock tomorrow = Clock.offset(Clock.systemUTC(), Duration.ofDays(2));
             Map<String, Readers> other = Map.of(topic, new Readers(Set.of("another", prefix + "shop"), Set.of()));
             new Trimmer(admin, other, any -> Set.of(), Duration.ofDays(1), tomorrow).trim();
-            assertThat(first(admin, partition)).as("another has not begun").isZero();
+            assertThat(first(admin, partition)).as("one group has no offsets").isZero();
 
             commit(admin, prefix + "books", partition, 4);
             new Trimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), tomorrow).trim();
             assertThat(first(admin, partition))
-                    .as("of a source served elsewhere")
+                    .as("offset of another process's group")
                     .isEqualTo(4);
 
-            // As when its offsets have expired: the cluster knows it no more.
+            // Simulate offset expiry: the cluster no longer lists the group.
             admin.deleteConsumerGroups(List.of(prefix + "books")).all().get();
             String operations = stack.createTopic("operations", 1, Map.of("cleanup.policy", "compact"));
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
             new OperationsTopic(kafka, operations).write("begun/" + prefix + "books/", Map.of(topic, "begun"));
             new Trimmer(admin, topics, each -> GroupBeginning.of(each, kafka, operations), Duration.ofDays(1), tomorrow)
                     .trim();
-            assertThat(first(admin, partition)).as("it has read no more since").isEqualTo(4);
+            assertThat(first(admin, partition))
+                    .as("the expired group prevents trimming")
+                    .isEqualTo(4);
         }
     }
 
-    /** Nothing that the scrub of a source has not read is deleted, whether this process serves that source or another one does. */
+    /** Includes the scrub groups of sources that other processes serve. */
     @Test
-    void whoReadsThatRowsAreDoneIsWaitedForWhereThereAreSecrets() {
+    void scrubGroupsCountAsReadersWhenSecretsAreConfigured() {
         TailraceConfig config = Configs.of(
                 "shop",
                 "nowhere:9092",

@@ -29,11 +29,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Whatever waits in the router has an end: it goes on, or it goes; and the stores are empty then. */
+/** Tests that every waiting row is eventually dispatched or removed, and leaves no entries in the state stores. */
 class WaitsEndTest {
 
     private static final Instant NEVER = Instant.ofEpochMilli(Long.MAX_VALUE);
-    /** What an executor answers of a row that is held. */
+    /** The delay in milliseconds that an executor reports for a paused row. */
     private static final String FOR_EVER = "3155760000000";
 
     private static final String COMMANDS = "shop.commands";
@@ -41,7 +41,7 @@ class WaitsEndTest {
     private static final String SALES = "shop.events.sales";
 
     @Test
-    void aCommandThatIsChangedBeforeItIsDueLeavesNothingBehind() {
+    void changingScheduledCommandLeavesNoStaleEntries() {
         try (Rig rig = new Rig(CONTEXT)) {
             for (Instant runAt : List.of(NEVER, Rig.START.plus(Duration.ofDays(30)))) {
                 rig.command("now", "ship-order", "k", runAt);
@@ -53,7 +53,7 @@ class WaitsEndTest {
             }
             rig.command("moved", "ship-order", "k", Rig.START.plus(Duration.ofDays(30)));
             rig.control("reschedule", "moved", "k", 0, null, NEVER);
-            assertThat(rig.stored("due")).as("put off for ever").isZero();
+            assertThat(rig.stored("due")).as("postponed indefinitely").isZero();
             rig.control("reschedule", "moved", "k", 0, null, Rig.START.plusSeconds(60));
             rig.control("reschedule", "moved", "k", 0, null, Rig.START.plusSeconds(90));
             assertThat(rig.stored("due")).isEqualTo(1);
@@ -65,9 +65,12 @@ class WaitsEndTest {
         }
     }
 
-    /** The executor may have looked at the row before its last change, or after one of which nothing was heard yet. */
+    /**
+     * The executor may have read the row before its last change, or after a change that the router has not received
+     * yet.
+     */
     @Test
-    void anAnswerThatACommandIsEarlyNeverMakesItLate() {
+    void earlyReplyNeverDelaysScheduledCommand() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.control("reschedule", "a", "k", 0, null, Rig.START.plusSeconds(60));
             early(rig, "a", Duration.ofDays(30));
@@ -80,9 +83,9 @@ class WaitsEndTest {
         }
     }
 
-    /** Its dead letter is gone by now, and the executor can read the payload from the raw topic. */
+    /** The dead letter is already removed, and the executor can read the payload from the raw topic. */
     @Test
-    void aReplayThatIsTooLargeForThisRouterReachesItsSubscription() {
+    void oversizedReplayIsDispatchedWithoutPayload() {
         try (Rig rig = new Rig(new CopiedStores(), new Rig.Instance(List.of(Rig.SUBSCRIPTION), 2_000, true))) {
             Headers replay = Rig.raw("a", "sales.subscribed", "k", Kind.REPLAY)
                     .with(SEQ, "1:1")
@@ -94,9 +97,9 @@ class WaitsEndTest {
         }
     }
 
-    /** A paused name, a dependency that is away, a snooze: whatever the row waits for, it has not failed. */
+    /** A paused name, an unavailable dependency and a snooze are not failures. */
     @Test
-    void nobodyIsGivenUpBehindARowThatWaitsWithoutHavingFailed() {
+    void laneDoesNotOverflowUntilHeadHasFailed() {
         for (String wait : List.of(FOR_EVER, "3600000")) {
             try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
                 rig.answer(Kind.FAILED, "held", "k", 1, "1:1", Map.of(WAIT, wait, ATTEMPT, "0"));
@@ -114,7 +117,7 @@ class WaitsEndTest {
     }
 
     @Test
-    void aPausedRowThatFailedEarlierDoesNotOverflow() {
+    void pausedHeadWithEarlierFailureDoesNotOverflowLane() {
         try (Rig rig = new Rig(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
             rig.answer(Kind.FAILED, "held", "k", 1, "1:1", Map.of(WAIT, FOR_EVER, ATTEMPT, "1"));
             for (int row = 2; row <= 6; row++) {
@@ -141,7 +144,7 @@ class WaitsEndTest {
     }
 
     @Test
-    void aClockThatIsSetBackMakesNobodyWaitLonger() {
+    void settingClockBackDoesNotExtendWaits() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.destinations.put(SALES, Destination.down(Destination.State.MISSING, "deleted"));
             rig.event("a", "sales.order", "k");
@@ -158,9 +161,8 @@ class WaitsEndTest {
         }
     }
 
-    /** The same when the clock is that of the next instance. */
     @Test
-    void anInstanceWhoseClockIsBehindLetsNobodyWaitLonger() {
+    void movingToInstanceWithEarlierClockDoesNotExtendWaits() {
         CopiedStores left;
         try (Rig ahead = new Rig(CONTEXT)) {
             ahead.pass(Duration.ofHours(2));
@@ -173,9 +175,9 @@ class WaitsEndTest {
         }
     }
 
-    /** The table takes its place away, and tells its lane first: the row is asked for, and its executor lets the lane go on. */
+    /** The first control message dispatches the row at its old place. The executor's reply then unblocks the lane. */
     @Test
-    void aCommandThatIsPutOffLeavesItsLaneToThoseBehindIt() {
+    void postponedCommandUnblocksKeyAndRunsLater() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "reminder", "k", 1, "1:1", Map.of(WAIT, "10000", ATTEMPT, "1"));
             rig.answer(Kind.BEHIND, "payment", "k", 1, "1:2", Map.of(BEHIND, "reminder"));
@@ -193,9 +195,9 @@ class WaitsEndTest {
         }
     }
 
-    /** A broker that was stalled may append what its producer has given up long since, behind the answers of the next owner. */
+    /** A stalled broker may append a timed-out reply after the replies of the next partition owner. */
     @Test
-    void whatAFormerOwnerSaidOfARowThatDiedSinceBlocksNobody() {
+    void lateReplyForDeadRowDoesNotBlockKey() {
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.DEAD, "a", "k", 5, "1:1", Map.of(REASON, "retries-exhausted", ATTEMPT, "5"));
             rig.answer(Kind.FAILED, "a", "k", 4, "1:1", Map.of(WAIT, "3600000", ATTEMPT, "4"));
@@ -204,9 +206,9 @@ class WaitsEndTest {
         }
     }
 
-    /** Rows that waited under a higher limit: a command runs from its row, an event is told to be too large. */
+    /** Oversized commands are dispatched without payload, and oversized events become dead letters. */
     @Test
-    void whatIsTooLargeForTheNextInstanceDoesNotStopIt() {
+    void handlesStoredRowsAfterSizeLimitIsLowered() {
         String large = "x".repeat(700_000);
         CopiedStores left;
         try (Rig rig = new Rig(CONTEXT)) {
@@ -238,7 +240,7 @@ class WaitsEndTest {
             assertThat(due.text(PAYLOAD)).isEqualTo("omitted");
             Rig.Out failed = rig.read(REDELIVERY).get(0);
             assertThat(failed.value()).isNull();
-            assertThat(failed.text(REASON)).as("of its failure").isEqualTo("rejected");
+            assertThat(failed.text(REASON)).as("the original failure reason").isEqualTo("rejected");
             assertThat(rig.ids(SALES)).containsExactly("alone");
             List<Rig.Out> letters = rig.read("shop.events.dlq");
             assertThat(letters).extracting(Rig.Out::id).containsExactly("event");
@@ -247,7 +249,7 @@ class WaitsEndTest {
     }
 
     @Test
-    void rowsOfASubscriptionThatIsGoneAreLookedAtEverMoreRarelyAndGoOnWhenItIsBack() {
+    void rowsOfRemovedSubscriptionBackOffAndResumeWhenItReturns() {
         CopiedStores left;
         try (Rig rig = new Rig(CONTEXT)) {
             Headers failed = Rig.raw("a", "sales.subscribed", "k", Kind.FAILED)
@@ -279,7 +281,7 @@ class WaitsEndTest {
     }
 
     @Test
-    void aSubscriptionThatIsForgottenLeavesEmptyStores() {
+    void forgettingSubscriptionRemovesItsStoreEntries() {
         Headers forget = Headers.empty()
                 .with(KIND, "control")
                 .with(CONTROL, "forget")
@@ -316,9 +318,9 @@ class WaitsEndTest {
         rig.pipe(rig.topics.retry(Rig.SUBSCRIPTION), answer, key, "payload");
     }
 
-    /** Without transactions a crash may keep one write of a change and lose another: any of them. */
+    /** Without transactions, a crash can lose any one of the writes of a change. */
     @Test
-    void whatACrashHasTornIsMadeWhole() {
+    void repairsPartlyWrittenStoresAfterCrash() {
         CopiedStores whole;
         try (Rig rig = new Rig(CONTEXT)) {
             rig.answer(Kind.FAILED, "a", "k", 1, "1:1", Map.of(WAIT, "10000", ATTEMPT, "1"));
@@ -334,7 +336,7 @@ class WaitsEndTest {
                 rig.pass(Duration.ofSeconds(10));
                 List<String> released = rig.ids(REDELIVERY);
                 assertThat(released)
-                        .as("without the first of %s", torn)
+                        .as("first entry of store %s is lost", torn)
                         .containsExactly(torn.equals("parked") ? "b" : "a");
                 rig.answer(Kind.DONE, "a", "k", 1, "1:1", Map.of());
                 rig.answer(Kind.DONE, "b", "k", 1, "1:2", Map.of());
@@ -343,9 +345,9 @@ class WaitsEndTest {
         }
     }
 
-    /** Replayed, discarded or expired: what was remembered of the key goes with its last letter. */
+    /** Applies whether the dead letter is replayed, discarded or expired. */
     @Test
-    void whatIsRememberedOfAKeyGoesWithItsLastDeadLetter() {
+    void keyHistoryIsRemovedWithLastDeadLetter() {
         try (Rig rig = new Rig(CONTEXT)) {
             for (int letter = 0; letter < 2; letter++) {
                 rig.event("e" + letter, "sales", "k");
@@ -376,7 +378,7 @@ class WaitsEndTest {
 
     private static void isEmpty(Rig rig) {
         assertThat(List.of(rig.stored("lane"), rig.stored("parked"), rig.stored("due")))
-                .as("lanes, rows, entries")
+                .as("sizes of the lane, waiting and due stores")
                 .containsOnly(0);
     }
 }

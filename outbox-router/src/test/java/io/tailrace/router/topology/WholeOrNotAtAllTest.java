@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Whatever is thrown, and wherever: a step of the router is committed whole, or nothing of it is. */
+/** Tests that each router step commits completely or not at all, wherever an exception occurs. */
 class WholeOrNotAtAllTest {
 
     private static final Logger STREAMS = (Logger) LoggerFactory.getLogger("org.apache.kafka.streams");
@@ -47,7 +47,10 @@ class WholeOrNotAtAllTest {
             "shop.commands.dlq",
             "shop.commands.redelivery");
 
-    /** Every kind of step that writes: rows come onto lanes, are drained, die, halt a key, are replayed; commands wait, come back, die. */
+    /**
+     * A scenario with every kind of store write: queueing, draining, dead letters, stopped keys, replays and command
+     * retries.
+     */
     private static final List<Consumer<Rig>> STEPS = List.of(
             rig -> rig.destinations.put(DESTINATION, down()),
             rig -> rig.event("a", "sales.placed", "k"),
@@ -75,7 +78,7 @@ class WholeOrNotAtAllTest {
             rig -> rig.answer(Kind.DEAD, "d", "k", 2, "1:11", Map.of(REASON, "rejected")),
             rig -> rig.control("requeue", "d", "k", 3, "1:11", null));
 
-    /** A task that is stopped says so at length, and here it is stopped at every write. */
+    /** Kafka Streams would log a stack trace for each injected failure. */
     @BeforeEach
     void hush() {
         STREAMS.setLevel(Level.OFF);
@@ -87,7 +90,7 @@ class WholeOrNotAtAllTest {
     }
 
     @Test
-    void aStoreThatThrowsAtAnyWriteTakesBackTheStepAndParksNothing() {
+    void failureAtAnyStoreWriteAbortsStepWithoutOutput() {
         int writes = 0;
         boolean hasThrown = true;
         while (hasThrown) {
@@ -97,7 +100,7 @@ class WholeOrNotAtAllTest {
         assertThat(writes).as("writes of all steps").isGreaterThan(30);
     }
 
-    /** Whether the n-th write is one of the play. */
+    /** Runs the scenario with a failure at the n-th write. Returns false if the scenario has fewer writes. */
     private static boolean playedUntil(int nthWrite) {
         FaultyStores stores = new FaultyStores();
         Rig rig = new Rig(LaneLimits.DEFAULT, ROUTES, RedactConfig.NONE, stores);
@@ -107,7 +110,7 @@ class WholeOrNotAtAllTest {
             try {
                 step.accept(rig);
                 assertThat(stores.hasThrown())
-                        .as("write %d, swallowed", nthWrite)
+                        .as("failure of write %d was swallowed", nthWrite)
                         .isFalse();
             } catch (RuntimeException stopped) {
                 assertThat(stores.hasThrown()).as("%s", stopped).isTrue();
@@ -121,9 +124,9 @@ class WholeOrNotAtAllTest {
         return false;
     }
 
-    /** No clock shows this instant: to subtract from it throws, and the row has nothing else wrong with it. */
+    /** Computing a latency from {@code Instant.MAX} overflows, although the row is otherwise valid. */
     @Test
-    void aRowWhoseTimeIsBeyondAllClocksIsDeliveredAndNotParkedAsWell() {
+    void eventWithExtremeTimestampIsDeliveredWithoutDeadLetter() {
         try (Rig rig = new Rig(RoutesConfig.Default.CONTEXT)) {
             rig.pipe(
                     rig.topics.rawEvents(),
