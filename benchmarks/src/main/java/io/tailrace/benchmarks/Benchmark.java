@@ -16,7 +16,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The steps of every benchmark: check the options, start the servers, measure, and print a report. Single use. */
+/**
+ * Base class of the benchmarks: checks the options, starts the servers, measures and prints a report. A missed goal
+ * does not fail the run. Single use.
+ */
 @Command(sortOptions = false, showDefaultValues = true, mixinStandardHelpOptions = true)
 abstract class Benchmark implements Callable<Integer> {
 
@@ -33,7 +36,7 @@ abstract class Benchmark implements Callable<Integer> {
      */
     abstract void measure(Arena arena) throws Exception;
 
-    /** Writes this benchmark's settings, up to the ones that all benchmarks end with. */
+    /** Writes the settings that are specific to this benchmark. */
     abstract void putSettings(ObjectNode settings);
 
     abstract void putResults(Report report);
@@ -56,7 +59,7 @@ abstract class Benchmark implements Callable<Integer> {
         return 0;
     }
 
-    /** Something that is measured once in each run. Runs count from 1. */
+    /** Measures one subject in one run. Runs count from 1. */
     interface Measurement<T> {
         void take(T subject, int run) throws Exception;
     }
@@ -82,7 +85,7 @@ abstract class Benchmark implements Callable<Integer> {
 
     /** The end of a table's title. */
     String runsAndHeap() {
-        return " to get warm, median of %d, heap %s".formatted(options.runs(), options.heap());
+        return " warm-up rows, median of %d, heap %s".formatted(options.runs(), options.heap());
     }
 
     void putWarmUpAndRuns(ObjectNode settings) {
@@ -108,9 +111,10 @@ abstract class Benchmark implements Callable<Integer> {
         Map<String, String> versions = versions(postgres);
         report.json.putPOJO("versions", versions);
         putResults(report);
-        options.unusual().forEach((contender, tried) -> report.line(contender + " with unusual settings: " + tried));
+        options.unusual()
+                .forEach((contender, tried) -> report.line(contender + " with non-default settings: " + tried));
         if (!options.java().isEmpty()) {
-            report.line("JVMs with unusual options: " + options.java());
+            report.line("Extra JVM options: " + options.java());
         }
         report.line("%d cores, %d MiB, %s %s, shared by contender, broker and database; %s"
                 .formatted(cores, memoryMiB, system.getName(), system.getArch(), versions));

@@ -4,10 +4,10 @@ import io.tailrace.benchmarks.profile.ProfileCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code ./benchmarks/run}: one verb for each benchmark. */
+/** Main class of {@code ./benchmarks/run}, with one subcommand for each benchmark. */
 @Command(
         name = "run",
-        description = "Measures Tailrace beside what it is measured against, on servers of its own.",
+        description = "Benchmarks Tailrace against alternatives and upper bounds, on embedded servers.",
         subcommands = {
             CaptureBenchmark.class,
             RouteBenchmark.class,
@@ -20,7 +20,7 @@ public final class Benchmarks {
 
     private Benchmarks() {}
 
-    /** Exit code 0 when every contender did its work, 1 when one did not, 2 when the command line makes no sense. */
+    /** Exits with 0 on success, 1 if a contender failed, and 2 on a usage error. */
     public static void main(String[] arguments) {
         System.exit(new CommandLine(new Benchmarks())
                 .setCaseInsensitiveEnumValuesAllowed(true)

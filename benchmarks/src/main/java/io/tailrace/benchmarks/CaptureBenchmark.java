@@ -16,11 +16,14 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code run capture}. For each shape, rows are written once and every contender drains them. Then each contender follows a writer. */
+/**
+ * Measures throughput and latency from a committed row to Kafka ({@code run capture}). For each transaction size, rows
+ * are written once and every contender drains them. Latency is then measured with a live writer.
+ */
 @Command(
         name = "capture",
         description =
-                "From committed row to Kafka: rows per second, CPU, heap and latency, beside a peer and beside the limit.")
+                "Measures throughput, CPU, heap and latency from commit to Kafka, against Debezium and upper bounds.")
 final class CaptureBenchmark extends Benchmark {
 
     private static final Map<Figure, Contender> BASELINES = Map.of(
@@ -37,16 +40,16 @@ final class CaptureBenchmark extends Benchmark {
     @Option(names = "--rows", defaultValue = "300000", description = "Rows that each contender drains.")
     private int rows;
 
-    @Option(names = "--shape", defaultValue = "both", description = "Rows of a transaction: ${COMPLETION-CANDIDATES}.")
+    @Option(names = "--shape", defaultValue = "both", description = "Rows per transaction: ${COMPLETION-CANDIDATES}.")
     private Shapes shape = Shapes.BOTH;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "20",
-            description = "Time for which latency is measured; 0 leaves it out.")
+    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the latency measurement; 0 skips it.")
     private int seconds;
 
-    @Option(names = "--rate", defaultValue = "1000", description = "Rows that are committed in a second meanwhile.")
+    @Option(
+            names = "--rate",
+            defaultValue = "1000",
+            description = "Rows committed per second while latency is measured.")
     private int rate;
 
     @Option(
@@ -76,7 +79,7 @@ final class CaptureBenchmark extends Benchmark {
     @Override
     void measure(Arena arena) throws Exception {
         for (Shape each : shapes()) {
-            String suffix = ", %d to a transaction".formatted(each.rowsPerTransaction());
+            String suffix = ", %d per transaction".formatted(each.rowsPerTransaction());
             System.err.printf("writing %d + %d rows%s%n", options.warmRows(), rows, suffix);
             arena.fill(rows, each);
             inEachRun(options.contenders(), (contender, run) -> {

@@ -16,18 +16,21 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code run commands}. Every contender runs every trial, all on one database. */
+/**
+ * Measures throughput and latency from a command's insert to its handler's effect ({@code run commands}). All
+ * contenders use the same database.
+ */
 @Command(
         name = "commands",
         description =
-                "From the insert of a command to the effect of its handler, all the way, beside peers that poll the same database.")
+                "Measures commands from insert to handler effect, against schedulers that poll the same database.")
 final class CommandsBenchmark extends Benchmark {
 
     private static final int WARM_UP = 60_000;
     private static final Contender OWN = Contender.TAILRACE_COMMANDS;
     private static final List<Contender> PEERS = List.of(Contender.PEER_DB_SCHEDULER, Contender.PEER_SKIP_LOCKED);
 
-    /** The methods of {@link CommandTrial} describe them. */
+    /** The scenarios, which {@link CommandTrial} describes. */
     enum Trial {
         DRAIN,
         HOT_KEY,
@@ -45,35 +48,37 @@ final class CommandsBenchmark extends Benchmark {
         }
     }
 
-    @Option(names = "--commands", defaultValue = "30000", description = "Commands of the burst over many keys.")
+    @Option(names = "--commands", defaultValue = "30000", description = "Number of commands in the drain trial.")
     private int commands;
 
-    @Option(names = "--keys", defaultValue = "1000", description = "Keys of that burst.")
+    @Option(names = "--keys", defaultValue = "1000", description = "Number of keys in the drain trial.")
     private int keys;
 
     @Option(
             names = "--hot",
             defaultValue = "10000",
-            description = "Commands of one key, in the burst and behind a head that waits.")
+            description = "Number of commands with one key in the hot-key and behind trials.")
     private int hot;
 
-    @Option(names = "--arriving", defaultValue = "300", description = "Commands a second that arrive behind these.")
+    @Option(
+            names = "--arriving",
+            defaultValue = "300",
+            description = "Commands added per second during the behind trial.")
     private int arriving;
 
-    @Option(names = "--rate", defaultValue = "500", description = "Commands a second while the latency is measured.")
+    @Option(names = "--rate", defaultValue = "500", description = "Commands per second while latency is measured.")
     private int rate;
 
     @Option(
             names = "--lead-in",
             defaultValue = "60",
-            description =
-                    "Seconds at that rate before it is measured, so that the JVMs are compiled as those of a server are.")
+            description = "Seconds of load before latency is measured, to warm up the JIT compiler.")
     private int leadIn;
 
-    @Option(names = "--seconds", defaultValue = "20", description = "Time for which it is measured.")
+    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the latency measurement.")
     private int seconds;
 
-    @Option(names = "--trials", split = ",", description = "Only these of ${COMPLETION-CANDIDATES}.")
+    @Option(names = "--trials", split = ",", description = "Trials to run: ${COMPLETION-CANDIDATES}.")
     private @Nullable List<Trial> trials;
 
     private final Results results = new Results();
@@ -113,7 +118,7 @@ final class CommandsBenchmark extends Benchmark {
             case BEHIND -> runner.behind(hot, arriving);
             case LATENCY -> runner.latency(rate, leadIn, seconds);
         };
-        // The peers promise neither, so their counts are only reported.
+        // The peers guarantee neither exactly-once nor order, so their counts are only reported.
         if (contender.isTailrace() && (outcome.doubled() > 0 || outcome.outOfOrder() > 0)) {
             throw new IllegalStateException("%s ran %d commands twice and %d out of order"
                     .formatted(contender.text(), outcome.doubled(), outcome.outOfOrder()));
@@ -164,8 +169,9 @@ final class CommandsBenchmark extends Benchmark {
     @Override
     void putResults(Report report) {
         Map<String, Map<Figure, Double>> medians = results.medians(options.contenders());
-        String title = "%,d commands over %,d keys, %,d of one key, then behind a head that waits while %,d/s arrive,"
-                + " latency at %,d/s for %d s; after %,d%s";
+        String title =
+                "%,d commands over %,d keys, %,d of one key, the same on a blocked key while %,d/s arrive, latency at "
+                        + "%,d/s for %d s; after %,d%s";
         report.line(title.formatted(commands, keys, hot, arriving, rate, seconds, options.warmRows(), runsAndHeap()));
         report.table(
                 "%-26s %9s %9s %9s %11s %9s %9s %9s %9s %9s",

@@ -6,16 +6,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The figures of all reports, in the order of the JSON output. */
+/**
+ * The quantities that benchmarks report, each with its JSON key, column heading and precision. Declared in output
+ * order.
+ */
 enum Figure {
     ROWS_PER_SECOND("rowsPerSecond", "rows/s", 0),
     CPU_PER_ROW("cpuMicrosPerRow", "CPU µs/row", 1),
     /** Includes the broker and the database. */
-    ALL_CPU_PER_ROW("allCpuMicrosPerRow", "with all", 1),
+    ALL_CPU_PER_ROW("allCpuMicrosPerRow", "total CPU", 1),
     COMMANDS_PER_SECOND("perSecond", "drain/s", 0),
-    OUT_OF_ORDER("outOfOrder", "no order", 0),
+    OUT_OF_ORDER("outOfOrder", "reordered", 0),
     CPU_PER_COMMAND("cpuMicrosPerCommand", "CPU µs", 0),
-    ALL_CPU_PER_COMMAND("allCpuMicrosPerCommand", "with all", 0),
+    ALL_CPU_PER_COMMAND("allCpuMicrosPerCommand", "total CPU", 0),
     HOT_KEY_PER_SECOND("hotKeyPerSecond", "hot/s", 0),
     BEHIND_PER_SECOND("behindPerSecond", "behind/s", 0),
     P50("p50Ms", "p50 ms", 1),

@@ -13,27 +13,29 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code run latency}. Each contender follows a writer that commits at a steady rate. */
+/**
+ * Measures the end-to-end latency of events at a steady rate, and the lateness of scheduled commands ({@code run
+ * latency}).
+ */
 @Command(
         name = "latency",
         description =
-                "From commit to the reader of the destination, all the way, beside a peer of one hop; and how late"
-                        + " commands are that fall due.")
+                "Measures latency from commit to consumer, against Debezium, and the lateness of scheduled commands.")
 final class LatencyBenchmark extends Benchmark {
 
     private static final int WARM_UP = 100_000;
     private static final Subject TIMERS = new Subject(Contender.TAILRACE_WHOLE, true);
 
-    @Option(names = "--seconds", defaultValue = "20", description = "Time for which is measured.")
+    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the measurement.")
     private int seconds;
 
-    @Option(names = "--rate", defaultValue = "1000", description = "Events that are committed in a second.")
+    @Option(names = "--rate", defaultValue = "1000", description = "Events committed per second.")
     private int rate;
 
     @Option(
             names = "--timers",
             defaultValue = "200",
-            description = "Commands that fall due in a second beside the events; 0 leaves them out.")
+            description = "Scheduled commands that become due per second; 0 skips them.")
     private int timers;
 
     private final Results results = new Results();
@@ -51,10 +53,10 @@ final class LatencyBenchmark extends Benchmark {
         options.requireRange("--seconds", seconds, 1, 600);
         options.requireRange("--rate", rate, 1, 50_000);
         options.requireRange("--timers", timers, 0, 10_000);
-        options.require(options.warmRows() % 100 == 0, "--warm-up must be whole hundreds");
+        options.require(options.warmRows() % 100 == 0, "--warm-up must be a multiple of 100");
         options.require(
                 options.contenders().stream().noneMatch(each -> each.readsRaw() || each == Contender.LIMIT_READ),
-                "--contenders must be such as read the log");
+                "--contenders must read the WAL and write to Kafka");
     }
 
     List<Subject> subjects() {
@@ -68,7 +70,7 @@ final class LatencyBenchmark extends Benchmark {
 
     @Override
     void measure(Arena arena) throws Exception {
-        System.err.printf("writing %d rows to get warm with%n", options.warmRows());
+        System.err.printf("writing %d warm-up rows%n", options.warmRows());
         arena.fill(0, Shape.ONE);
         LatencyTrial trial = new LatencyTrial(arena, Shape.ONE, rate, seconds);
         inEachRun(subjects(), (subject, run) -> {
@@ -99,9 +101,9 @@ final class LatencyBenchmark extends Benchmark {
         Map<Figure, Double> timer = results.medians(TIMERS.name());
         if (!timer.isEmpty()) {
             report.json.putPOJO("timer", timer);
-            rows.put("timer, %,d/s beside".formatted(timers), timer);
+            rows.put("timers at %,d/s".formatted(timers), timer);
         }
-        report.line("from commit to reader at %,d rows/s, for %d s after %,d rows%s"
+        report.line("from commit to consumer at %,d rows/s, for %d s after %,d%s"
                 .formatted(rate, seconds, options.warmRows(), runsAndHeap()));
         report.table("%-26s %9s %9s %9s", rows, Figure.P50, Figure.P99, Figure.MAX);
         Map<Figure, Double> whole = results.medians(Contender.TAILRACE_WHOLE.text());

@@ -13,15 +13,16 @@ import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code run route}. Rows are committed and captured once. The peer then drains them from the WAL, the others from the raw topics. */
+/**
+ * Measures the router's throughput on a backlog ({@code run route}). Rows are committed and captured once. Debezium
+ * then drains them from the WAL, and the other contenders from the raw topics.
+ */
 @Command(
         name = "route",
-        description =
-                "From the raw topic to the destination: rows per second of one router thread, CPU and heap, beside a peer and"
-                        + " beside the limit.")
+        description = "Measures throughput, CPU and heap of one router thread, against Debezium and an upper bound.")
 final class RouteBenchmark extends Benchmark {
 
-    /** The shape with which the peer is fastest. */
+    /** The transaction size at which Debezium is fastest. */
     private static final Shape SHAPE = Shape.HUNDRED;
 
     private static final double GOAL_ROWS_PER_SECOND = 40_000;
@@ -48,7 +49,7 @@ final class RouteBenchmark extends Benchmark {
         arena.fill(rows, SHAPE);
         DrainTrial trial = new DrainTrial(arena, rows);
         if (options.contenders().stream().anyMatch(Contender::readsRaw)) {
-            System.err.println("bringing them to the raw topics");
+            System.err.println("capturing the rows into the raw topics");
             arena.ground(Contender.TAILRACE_TABLE).makeSlots();
             var unused = trial.of(Contender.TAILRACE_TABLE, "engine");
         }

@@ -1,6 +1,4 @@
-/**
- * Side-by-side runs: what a user would pick instead, and what the ground allows at most, on the same rows on the same machine.
- */
+/** Benchmarks that compare Tailrace with alternative tools and upper bounds, on the same rows and the same machine. */
 @NullMarked
 package io.tailrace.benchmarks;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class CaptureReportTest {
 
     @Test
-    void everyContenderHasMediansOfItsOwnRuns() {
+    void reportsMediansPerContender() {
         JsonNode json = json(List.of(
                 drain(Contender.TAILRACE_TABLE, 1, 10.0, 40.04),
                 drain(Contender.TAILRACE_TABLE, 2, 30.0, 90.0),
@@ -33,7 +33,7 @@ class CaptureReportTest {
     }
 
     @Test
-    void whatWasNotMeasuredIsAbsentAndNotZero() {
+    void omitsUnmeasuredFigures() {
         JsonNode json = json(List.of(drain(Contender.PEER_EVENTROUTER, 1, 60.0, 100.0)));
 
         assertThat(json.at("/shapes/one/contenders/peer-eventrouter").has("p50Ms"))
@@ -45,7 +45,7 @@ class CaptureReportTest {
     }
 
     @Test
-    void theReportSaysWhatItSpeaksOf() {
+    void includesSettingsMachineAndVersions() {
         JsonNode json = json(List.of());
 
         assertThat(json.get("benchmark").asText()).isEqualTo("capture");
@@ -61,7 +61,7 @@ class CaptureReportTest {
     }
 
     @Test
-    void theTableShowsADashForWhatIsAbsent() {
+    void tableShowsDashForUnmeasuredFigures() {
         String table =
                 report(List.of(drain(Contender.TAILRACE_TABLE, 1, 15.0, 50.0))).text();
 

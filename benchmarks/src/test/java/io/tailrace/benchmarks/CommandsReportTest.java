@@ -21,7 +21,7 @@ class CommandsReportTest {
     private static final Contender PEER = Contender.PEER_SKIP_LOCKED;
 
     @Test
-    void everyTrialHasTheMediansOfItsOwnRuns() {
+    void reportsMediansPerTrial() {
         JsonNode json = json(List.of(
                 trial(OWN, Trial.DRAIN, 1, 1000, null),
                 trial(OWN, Trial.DRAIN, 2, 3000, null),
@@ -43,7 +43,7 @@ class CommandsReportTest {
     }
 
     @Test
-    void goalsAreMetUpToTheirBound() {
+    void goalBoundsAreInclusive() {
         JsonNode met = goals(2000, 500, 500, 60);
         JsonNode missed = goals(1999, 499, 499, 60.1);
 
@@ -58,7 +58,7 @@ class CommandsReportTest {
     }
 
     @Test
-    void whatWasNotMeasuredIsAbsentAndNoGoalIsMissedByIt() {
+    void omitsUnmeasuredFiguresAndTheirGoals() {
         JsonNode json = json(List.of(trial(PEER, Trial.DRAIN, 1, 2000, null)));
 
         assertThat(json.at("/contenders/tailrace-commands")).isEmpty();
@@ -68,7 +68,7 @@ class CommandsReportTest {
     }
 
     @Test
-    void peersHaveNoHeadThatOthersWaitBehind() {
+    void blockedKeyTrialAppliesOnlyToTailrace() {
         assertThat(Trial.BEHIND.appliesTo(PEER)).isFalse();
         assertThat(Trial.BEHIND.appliesTo(OWN)).isTrue();
     }

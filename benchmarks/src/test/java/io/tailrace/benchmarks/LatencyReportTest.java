@@ -18,7 +18,7 @@ class LatencyReportTest {
     private static final Subject TIMERS = new Subject(Contender.TAILRACE_WHOLE, true);
 
     @Test
-    void everySubjectHasMediansOfItsOwnRuns() {
+    void reportsMediansPerSubject() {
         JsonNode json = json(List.of(
                 trial(PEER, 1, 16.0, 30.0, 90.0),
                 trial(WHOLE, 1, 40.0, 100.0, 150.0),
@@ -33,7 +33,7 @@ class LatencyReportTest {
     }
 
     @Test
-    void goalsAreMetUpToTheirBound() {
+    void goalBoundsAreInclusive() {
         JsonNode met = json(List.of(trial(WHOLE, 1, 50.0, 250.0, 900.0), trial(TIMERS, 1, 50.0, 100.0, 900.0)))
                 .get("goals");
         JsonNode missed = json(List.of(trial(WHOLE, 1, 50.1, 250.1, 900.0), trial(TIMERS, 1, 50.0, 100.1, 900.0)))
@@ -47,7 +47,7 @@ class LatencyReportTest {
     }
 
     @Test
-    void whatWasNotMeasuredIsAbsentAndNoGoalIsMissedByIt() {
+    void omitsUnmeasuredFiguresAndTheirGoals() {
         JsonNode json = json(List.of(trial(PEER, 1, 16.0, 30.0, 90.0)));
 
         assertThat(json.has("timer")).isFalse();
@@ -57,7 +57,7 @@ class LatencyReportTest {
     }
 
     @Test
-    void eachRunBeginsWithAnotherSubject() {
+    void rotatesSubjectsBetweenRuns() {
         LatencyBenchmark benchmark = new LatencyBenchmark();
         Reports.prepare(benchmark);
         assertThat(Benchmark.inOrderOf(1, benchmark.subjects())).containsExactly(PEER, WHOLE, TIMERS);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class RouteReportTest {
 
     @Test
-    void everyContenderHasMediansOfItsOwnRuns() {
+    void reportsMediansPerContender() {
         JsonNode json = json(List.of(
                 drain(Contender.TAILRACE_ROUTER, 1, 3.0, 20.04),
                 drain(Contender.TAILRACE_ROUTER, 2, 10.0, 40.0),
@@ -31,13 +31,13 @@ class RouteReportTest {
     }
 
     @Test
-    void theGoalIsMetFromTheBoundOn() {
+    void goalBoundIsInclusive() {
         assertThat(goal(7.5)).isEqualTo(json(40_000, true));
         assertThat(goal(7.6)).isEqualTo(json(39_474, false));
     }
 
     @Test
-    void whatWasNotMeasuredIsAbsentAndNoGoalIsMissedByIt() {
+    void omitsUnmeasuredFiguresAndTheirGoals() {
         JsonNode json = json(List.of(drain(Contender.LIMIT_COPY, 1, 4.0, 10.0)));
 
         assertThat(json.at("/contenders/tailrace-router")).isEmpty();

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Directories of embedded servers: kept ones are made if missing, temporary ones are removed with all they hold. */
+/** Creates and deletes the data and cache directories of embedded servers. */
 public final class Directories {
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
@@ -27,7 +27,7 @@ public final class Directories {
         try {
             return Files.createTempDirectory(prefix);
         } catch (IOException e) {
-            throw new UncheckedIOException("Cannot make a temporary directory", e);
+            throw new UncheckedIOException("Cannot create a temporary directory", e);
         }
     }
 
@@ -35,21 +35,21 @@ public final class Directories {
         try {
             return Files.createDirectories(directory.toAbsolutePath().normalize());
         } catch (IOException e) {
-            throw new EmbeddedStartException("Cannot make the directory " + directory + ": " + e, e);
+            throw new EmbeddedStartException("Cannot create the directory " + directory + ": " + e, e);
         }
     }
 
     /**
-     * Makes a directory in a place where every user may: what it holds is run, so no other user may have made it or write to it.
+     * Creates a directory for executables in a shared location such as {@code /tmp}.
      *
-     * @throws EmbeddedStartException if another user may
+     * @throws EmbeddedStartException if another user owns the directory or can write to it
      */
     static Path createPrivate(Path directory) {
         try {
             try {
                 Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
             } catch (FileAlreadyExistsException known) {
-                // It is looked at below, like one that was just made.
+                // The checks below also cover an existing directory.
             }
             PosixFileAttributes found =
                     Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
@@ -65,11 +65,11 @@ public final class Directories {
             }
             return directory;
         } catch (IOException e) {
-            throw new EmbeddedStartException("Cannot make the directory " + directory + ": " + e, e);
+            throw new EmbeddedStartException("Cannot create the directory " + directory + ": " + e, e);
         }
     }
 
-    /** Deletes a tree. A file that is gone already is no error: servers remove their own while they stop. */
+    /** Deletes a directory tree. Ignores missing files, because servers delete some while they stop. */
     public static void delete(Path root) {
         if (!Files.exists(root)) {
             return;

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real Kafka broker in this JVM, one node that is broker and controller in KRaft mode, on the loopback address. Topics are
- * never made by being used.
+ * Runs a Kafka broker in this JVM, as a combined KRaft broker and controller on the loopback address. Automatic topic
+ * creation is off.
  */
 public final class EmbeddedBroker extends EmbeddedServer {
 
@@ -39,7 +39,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private static final int STOP_SECONDS = 15;
 
     private final int advertisedPort;
-    /** The one that has the controller; null where this one has it. */
+    /** The node that runs the controller; null if this node does. */
     private final @Nullable EmbeddedBroker first;
 
     private int controllerPort;
@@ -75,7 +75,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             settings.put("share.coordinator.state.topic.min.isr", "1");
             settings.put("share.coordinator.state.topic.num.partitions", "1");
             settings.put("group.initial.rebalance.delay.ms", "0");
-            // After a kill -9 the controller takes the broker back only when its old session is over: 9 s by default.
+            // After SIGKILL, the broker can register again only when its old session has expired: 9 s by default.
             settings.put("broker.session.timeout.ms", "4000");
             settings.put("broker.heartbeat.interval.ms", "1000");
             // The cleaner's default map takes 128 MB of heap; here logs are small.
@@ -92,13 +92,13 @@ public final class EmbeddedBroker extends EmbeddedServer {
             return this;
         }
 
-        /** The port that clients are told to use, where something stands between them and the broker; 0 is its own. */
+        /** Sets the port advertised to clients, for example a proxy's. 0 advertises the broker's own port. */
         public Builder advertisedPort(int value) {
             this.advertisedPort = value;
             return this;
         }
 
-        /** Joins the cluster of a running broker as its second node, which only has data. The first one must not be restarted. */
+        /** Joins a running broker's cluster as a second node without a controller. The first node must not be restarted. */
         public Builder joining(EmbeddedBroker running) {
             this.first = running;
             return this;
@@ -118,7 +118,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         }
     }
 
-    /** What clients call {@code bootstrap.servers}. */
+    /** Returns the value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
         return "127.0.0.1:" + port();
     }
@@ -128,7 +128,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         return server != null;
     }
 
-    /** Stops in order. A broker that has not stopped within 15 s is left behind: its quorum client has been seen to spin for ever. */
+    /** Stops gracefully. Waits at most 15 s, because the broker's quorum client can spin forever. */
     @Override
     public synchronized void stop() {
         KafkaRaftServer stopping = server;
@@ -150,7 +150,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             Thread.currentThread().interrupt();
         }
         if (stopper.isAlive()) {
-            LOG.warn("Kafka on port {} has not stopped within {} s and is left behind", port, STOP_SECONDS);
+            LOG.warn("Kafka on port {} did not stop within {} s; its threads are left running", port, STOP_SECONDS);
         } else {
             LOG.info("Kafka on port {} stopped", port);
         }
@@ -168,20 +168,20 @@ public final class EmbeddedBroker extends EmbeddedServer {
                             + ". If another process uses this directory, stop it or choose another directory.",
                     e);
         }
-        LOG.info("Kafka runs on port {}, data in {}", port, data);
+        LOG.info("Kafka started on port {}, data in {}", port, data);
     }
 
     /**
-     * A broker that cannot start ends its process, from any of its threads, while the starting one may wait for ever. Here the
-     * process is the caller's, so while the broker starts its exit only decides the outcome. The exit procedure is one for the
-     * whole JVM: two brokers do not start at the same moment.
+     * Starts the broker and turns its attempts to exit the JVM into exceptions. A failing broker may exit from any
+     * thread, while the starting thread waits forever. Kafka's exit procedure is global, so brokers start one at a
+     * time.
      */
     private static KafkaRaftServer startWithoutExit(KafkaConfig config) {
         synchronized (EmbeddedBroker.class) {
             CompletableFuture<KafkaRaftServer> outcome = new CompletableFuture<>();
             Exit.Procedure giveUp = (status, message) -> {
-                IllegalStateException reason =
-                        new IllegalStateException("the broker gave up with status " + status + "; its log says why");
+                IllegalStateException reason = new IllegalStateException(
+                        "the broker exited with status " + status + "; see its log for the cause");
                 outcome.completeExceptionally(reason);
                 throw reason;
             };
@@ -195,7 +195,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             } catch (ExecutionException e) {
                 throw new IllegalStateException(e.getCause());
             } catch (TimeoutException e) {
-                throw new IllegalStateException("not up within " + START_SECONDS + " s", e);
+                throw new IllegalStateException("startup did not finish within " + START_SECONDS + " s", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted", e);
@@ -206,7 +206,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         }
     }
 
-    /** Whoever completes the outcome first has decided it: a broker that comes up after it was given up is stopped again. */
+    /** Shuts the broker down again if the outcome has already failed when startup finishes. */
     private static void startup(KafkaConfig config, CompletableFuture<KafkaRaftServer> outcome) {
         KafkaRaftServer starting = null;
         try {

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real PostgreSQL on the loopback address, set up for logical decoding and as durable as a production server: a commit is
- * on disk when it returns, so that killing this server or its clients proves something.
+ * Runs a PostgreSQL server on the loopback address, configured for logical decoding. Commits are durable, as crash
+ * tests require.
  *
  * <p>The superuser is {@code postgres}, without a password. Thread-safe.
  */
@@ -73,13 +73,17 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         /** A server setting, as in {@code postgresql.conf}; replaces the default of the same name. */
         public Builder setting(String name, String value) {
             if (!(name + value).matches("[\\w .,:*/-]*")) {
-                throw new IllegalArgumentException("Not a plain server setting: " + name + "=" + value);
+                throw new IllegalArgumentException(
+                        "Server setting contains unsupported characters: " + name + "=" + value);
             }
             settings.put(name, value);
             return this;
         }
 
-        /** @throws EmbeddedStartException if the port is taken, the data are another version's, or the server does not come up */
+        /**
+         * @throws EmbeddedStartException if the port is in use, the data belong to another major version, or startup
+         *     fails
+         */
         public EmbeddedPostgres start() {
             EmbeddedPostgres postgres = new EmbeddedPostgres(this, PostgresBinaries.directory(version, archives));
             postgres.open();
@@ -97,15 +101,15 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         return jdbcUrl("postgres");
     }
 
-    /** A line for a shell that opens a database in psql. */
+    /** Returns the shell command that opens a database in psql. */
     public String psqlLine(String database) {
         return "psql postgresql://" + SUPERUSER + "@127.0.0.1:" + port() + "/" + database;
     }
 
-    /** Makes an empty database if there is none of this name. */
+    /** Creates an empty database unless it exists. */
     public void createDatabase(String name) {
         if (!name.matches("[A-Za-z0-9_]{1,63}")) {
-            throw new IllegalArgumentException("Not a plain database name: " + name);
+            throw new IllegalArgumentException("Database name must be 1 to 63 letters, digits or underscores: " + name);
         }
         try (Connection connection = DriverManager.getConnection(jdbcUrl());
                 Statement statement = connection.createStatement();
@@ -123,7 +127,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         return running;
     }
 
-    /** Stops in order: sessions are ended, all is written. A session that does not end in 8 s is cut off. */
+    /** Stops in fast mode, and falls back to immediate mode after 8 s. */
     @Override
     public synchronized void stop() {
         if (running) {
@@ -131,7 +135,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         }
     }
 
-    /** Stops as a crash would: nothing is written, the next start recovers from the log. */
+    /** Stops without a checkpoint, like a crash. The next start recovers from the WAL. */
     public synchronized void stopImmediate() {
         if (running) {
             control("stop", "-w", "-m", "immediate");
@@ -150,12 +154,13 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         String found = read(versionFile).strip();
         String wanted = PostgresBinaries.majorVersion(version);
         if (!found.equals(wanted)) {
-            throw new EmbeddedStartException("The data in " + data + " were made by PostgreSQL " + found + ", this is "
-                    + wanted + ". Choose another directory, or remove this one if its data are no longer needed.");
+            throw new EmbeddedStartException("The data in " + data + " were made by PostgreSQL " + found
+                    + ", but the embedded version is " + wanted
+                    + ". Choose another directory, or remove this one if its data are no longer needed.");
         }
-        // A JVM that was killed leaves its server behind, and two servers on one directory would destroy it.
+        // A killed JVM leaves its server running, and two servers would corrupt the directory.
         if (serves()) {
-            LOG.warn("A PostgreSQL of an earlier run still works in {}; it is stopped first", data);
+            LOG.warn("PostgreSQL from an earlier run is still using {}; stopping it first", data);
             halt();
         }
     }
@@ -177,7 +182,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                         "--no-instructions"));
         if (result.exitCode() != 0) {
             throw new EmbeddedStartException(
-                    "Cannot make a PostgreSQL data directory in " + data + ":\n" + result.output());
+                    "Cannot create a PostgreSQL data directory in " + data + ":\n" + result.output());
         }
     }
 
@@ -205,12 +210,15 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                     + result.output() + "\n" + lastLines(log));
         }
         running = true;
-        LOG.info("PostgreSQL {} runs on port {}, data in {}", version, port, data);
+        LOG.info("PostgreSQL {} started on port {}, data in {}", version, port, data);
     }
 
     private void halt() {
         if (control("stop", "-w", "-t", Integer.toString(FAST_STOP_SECONDS), "-m", "fast") != 0 && serves()) {
-            LOG.warn("PostgreSQL in {} did not stop within {} s; its sessions are cut off", data, FAST_STOP_SECONDS);
+            LOG.warn(
+                    "PostgreSQL in {} did not stop within {} s; forcing an immediate shutdown",
+                    data,
+                    FAST_STOP_SECONDS);
             control("stop", "-w", "-m", "immediate");
         }
         running = false;

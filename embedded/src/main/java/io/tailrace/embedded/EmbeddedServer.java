@@ -6,8 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life cycle of an embedded server: port, data directory, restart and close. A data directory given by the caller outlives
- * {@link #close}; a temporary one is deleted. Thread-safe; stopping and closing work in any state and more than once.
+ * Base class that manages an embedded server's port, data directory, restart and close. A data directory given by the
+ * caller outlives {@link #close}; a temporary one is deleted. Thread-safe; stopping and closing work in any state and
+ * more than once.
  */
 public abstract class EmbeddedServer implements AutoCloseable {
 
@@ -79,7 +80,7 @@ public abstract class EmbeddedServer implements AutoCloseable {
     /** Starts again after a stop, on the same port and data. */
     public synchronized void start() {
         if (closed) {
-            throw new IllegalStateException("This " + name + " is closed; make another one on its data directory");
+            throw new IllegalStateException("This " + name + " is closed; create a new instance on its data directory");
         }
         if (!isRunning()) {
             LocalPorts.requireFree(port, name);

@@ -5,20 +5,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A PostgreSQL and a broker that are started side by side and closed together.
- *
- * @param postgres the database server
- * @param broker the Kafka broker
- */
+/** An embedded PostgreSQL and Kafka broker that start in parallel and close together. */
 public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) implements AutoCloseable {
 
-    /** On free ports with temporary data, stopped at the latest when the JVM exits. */
+    /** Starts both on free ports with temporary data. They stop at the latest when the JVM exits. */
     public static EmbeddedStack start() {
         return start(EmbeddedPostgres.builder(), EmbeddedBroker.builder());
     }
 
-    /** On fixed ports (0 takes a free one), the data kept in {@code postgres} and {@code kafka} below a directory. */
+    /** Starts both with their data in the subdirectories {@code postgres} and {@code kafka}. Port 0 selects a free port. */
     public static EmbeddedStack start(Path directory, int postgresPort, int brokerPort, boolean stopOnExit) {
         return start(
                 EmbeddedPostgres.builder()
@@ -31,7 +26,7 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
                         .stopOnExit(stopOnExit));
     }
 
-    /** Starts both as told. If one does not come up the other is closed. */
+    /** Starts both. If one fails to start, the other is closed. */
     public static EmbeddedStack start(EmbeddedPostgres.Builder postgres, EmbeddedBroker.Builder broker) {
         CompletableFuture<EmbeddedPostgres> database = CompletableFuture.supplyAsync(postgres::start);
         EmbeddedBroker kafka = null;

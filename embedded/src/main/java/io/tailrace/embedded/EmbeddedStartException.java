@@ -2,7 +2,10 @@ package io.tailrace.embedded;
 
 import java.util.OptionalInt;
 
-/** An embedded server cannot start, or cannot stop, for a reason outside this code. The message names it and the way out. */
+/**
+ * Thrown when the environment prevents an embedded server from starting or stopping. The message gives the cause and
+ * the fix.
+ */
 public final class EmbeddedStartException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -23,7 +26,7 @@ public final class EmbeddedStartException extends RuntimeException {
         this.takenPort = takenPort;
     }
 
-    /** The port that somebody else listens on, when that is the reason: who knows where it is configured can say so. */
+    /** Returns the unavailable port, if that is the cause, so that the caller can name the setting to change. */
     public OptionalInt takenPort() {
         return takenPort;
     }

@@ -9,12 +9,12 @@ import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Ports on the loopback address. */
+/** Finds and checks free TCP ports on the loopback address. */
 final class LocalPorts {
 
     private LocalPorts() {}
 
-    /** Below the ports that systems give to outgoing connections, one of which could otherwise sit on a server's port. */
+    /** The range is below the ephemeral ports, so that no outgoing connection takes a server's port. */
     private static final int FIRST = 15_000;
 
     private static final int LAST = 32_000;
@@ -25,10 +25,7 @@ final class LocalPorts {
     private static final AtomicInteger NEXT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(LAST - FIRST));
 
-    /**
-     * A port that nobody listens on now. Another process may take it before the caller binds it: whoever asks for a free
-     * port tries again with the next one when that happens.
-     */
+    /** Returns a currently free port. Another process may bind it first, so callers must be prepared to retry. */
     static int free() {
         for (int attempt = 0; attempt < TRIES; attempt++) {
             int port = FIRST + NEXT.getAndIncrement() % (LAST - FIRST);
@@ -40,7 +37,7 @@ final class LocalPorts {
                 .formatted(TRIES, FIRST, LAST));
     }
 
-    /** Whether a server could bind this port now. A port that only lingers after a close counts as free. */
+    /** Whether a server could bind this port now. A port in TIME_WAIT counts as free. */
     static boolean isFree(int port) {
         try {
             bindOnce(port);
@@ -58,18 +55,14 @@ final class LocalPorts {
             throw new EmbeddedStartException(
                     (forbidden
                                     ? "Port %d for %s is not allowed for this user (%s). Choose a port above 1023."
-                                    : "Port %d for %s is in use (%s). Stop what listens there, or choose another port.")
+                                    : "Port %d for %s is in use (%s). Stop the process that uses it, or choose another port.")
                             .formatted(port, server, inUse.getMessage()),
                     inUse,
                     OptionalInt.of(port));
         }
     }
 
-    /**
-     * Whether a start on a port that was free a moment ago is worth another try with another port.
-     *
-     * @param failure of the start
-     */
+    /** Whether a start failed because another process took the port. */
     static boolean wasTaken(int port, EmbeddedStartException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof BindException) {

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one of PostgreSQL's programs to its end. They refuse to run as root; there they run under {@code unshare -U}, which
- * gives them another user id in a user namespace of their own while the files stay root's.
+ * Runs a PostgreSQL program such as {@code pg_ctl} and waits for it to exit. These programs refuse to run as root.
+ * Under root, {@code unshare -U} gives them another user id in a user namespace, while root still owns the files.
  */
 final class PostgresCommand {
 
@@ -33,7 +33,7 @@ final class PostgresCommand {
     private static Result run(List<String> command) {
         Path output = null;
         try {
-            // A file, not a pipe: the server that pg_ctl leaves behind inherits it and would keep a pipe open for ever.
+            // Use a file: the server inherits pg_ctl's output and would keep a pipe open forever.
             output = Files.createTempFile("tailrace-postgres-", ".out");
             Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)

@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the {@code postmaster.pid} that a server left behind when the machine went down, once its process id belongs to another process,
- * or to a thread of this JVM. {@code pg_ctl} looks only whether the id is in use: it would signal that process, and start no server.
+ * Deletes a leftover {@code postmaster.pid} whose process id now belongs to another process or thread, as after a
+ * reboot. {@code pg_ctl} only checks that the id is in use, so it would signal that process and refuse to start a
+ * server.
  */
 final class StalePidFile {
 
@@ -27,18 +28,18 @@ final class StalePidFile {
             long pid = Long.parseLong(
                     Files.readString(file).lines().findFirst().orElse("").strip());
             if (isAnotherProcess(pid, data)) {
-                LOG.warn("Process {} is no PostgreSQL in {}: deleting the postmaster.pid that names it", pid, data);
+                LOG.warn("Process {} is not the PostgreSQL server of {}; deleting the stale postmaster.pid", pid, data);
                 Files.deleteIfExists(file);
             }
         } catch (IOException | NumberFormatException unreadable) {
-            // Being written or deleted, or of another user: pg_ctl says what is wrong with it.
-            LOG.debug("{} cannot be judged", file, unreadable);
+            // The file is being written or deleted, or belongs to another user. pg_ctl reports any real problem.
+            LOG.debug("Cannot check whether {} is stale", file, unreadable);
         }
     }
 
     /**
-     * A server and its children work in its data directory, whatever their command lines say. Only what is certain counts: without the file, a
-     * second server would start beside one that runs.
+     * Identifies server processes by their working directory, which is the data directory. Returns true only when
+     * certain, because deleting a live server's file would let a second server start.
      */
     private static boolean isAnotherProcess(long pid, Path data) throws IOException {
         if (Files.exists(PROCESSES.resolve("self"))) {

@@ -1,6 +1,6 @@
 /**
- * A real PostgreSQL and a real Kafka broker, started on this machine without Docker. They are for trying, showing and
- * testing: one node each, on the loopback address, without passwords.
+ * Runs real PostgreSQL and Kafka servers locally without Docker, for development, demos and tests. They listen on the
+ * loopback address and need no passwords.
  */
 @NullMarked
 package io.tailrace.embedded;

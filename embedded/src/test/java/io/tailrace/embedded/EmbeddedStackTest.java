@@ -24,7 +24,7 @@ class EmbeddedStackTest {
     private Path directory;
 
     @Test
-    void dataAndPortsOutliveACrashOfTheDatabaseARestartAndTheWholeStack() throws Exception {
+    void keepsDataAndPortsAcrossCrashAndRestarts() throws Exception {
         int postgresPort;
         int brokerPort;
         try (EmbeddedStack stack = EmbeddedStack.start(directory, 0, 0, true)) {
@@ -53,7 +53,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void programsAreNotRunFromADirectoryThatOtherUsersMayWriteTo() throws Exception {
+    void rejectsCacheDirectoryWritableByOthers() throws Exception {
         Path own = Directories.createPrivate(directory.resolve("own"));
         assertThat(Directories.createPrivate(own)).isEqualTo(own);
 
@@ -68,7 +68,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void aCommitIsDurableAndTheLogIsLogical() throws Exception {
+    void enablesDurabilityAndLogicalDecoding() throws Exception {
         try (EmbeddedPostgres postgres =
                 EmbeddedPostgres.builder().setting("max_connections", "50").start()) {
             postgres.createDatabase("shop");
@@ -97,7 +97,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void whatIsInTheWayIsNamed() throws Exception {
+    void reportsPortInUseAndVersionMismatch() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = taken.getLocalPort();
             assertThatThrownBy(() -> EmbeddedPostgres.builder().port(port).start())
@@ -115,7 +115,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void aServerLeftBehindByAKilledProcessIsStoppedFirst() throws Exception {
+    void stopsOrphanedServerBeforeStarting() throws Exception {
         EmbeddedPostgres orphan =
                 EmbeddedPostgres.builder().dataDirectory(directory).start();
         execute(orphan.jdbcUrl(), "CREATE TABLE kept AS SELECT 1 AS n");
@@ -128,7 +128,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void aProcessThatHasTheIdOfAServerOfThePastIsLeftAlone() throws Exception {
+    void doesNotSignalProcessThatReusedStalePid() throws Exception {
         EmbeddedPostgres.builder().dataDirectory(directory).start().close();
         Process other = new ProcessBuilder("sleep", "300").start();
         try {
@@ -144,7 +144,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void twoBrokersOnOneDirectoryAreRefusedAndTheJvmLivesOn() {
+    void rejectsSecondBrokerOnSameDirectory() {
         try (EmbeddedBroker first =
                 EmbeddedBroker.builder().dataDirectory(directory).start()) {
             assertThatThrownBy(() ->
@@ -156,7 +156,7 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void aBrokerThatGivesUpIsAnExceptionAndNotTheEndOfTheJvm() throws Exception {
+    void brokerStartFailureThrowsInsteadOfExitingJvm() throws Exception {
         try (EmbeddedBroker broker =
                 EmbeddedBroker.builder().dataDirectory(directory).start()) {
             broker.stop();

@@ -8,7 +8,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 
-/** A child JVM of a proof: the parent's side of the protocol that {@link Parent} describes. Not thread-safe. */
+/**
+ * Controls a child JVM of a crash test: sends it instructions and waits for its reports. {@link Parent} describes the
+ * protocol. Not thread-safe.
+ */
 public final class Child extends JavaProcess {
 
     private final Path log;

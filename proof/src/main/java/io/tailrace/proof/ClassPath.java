@@ -11,19 +11,19 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
 
-/** This JVM's class path for its children, in jars alone: only such classes can be shared between JVMs. */
+/** Converts this JVM's class path to jars for child JVMs, because class data sharing works only with jars. */
 final class ClassPath {
 
     private ClassPath() {}
 
-    /** Packs what stands in directories, as it does while the project is built, into jars in this one. */
+    /** Packs each directory of the class path into a jar in {@code directory}, and returns the resulting class path. */
     static String inJars(Path directory) {
         List<String> entries = new ArrayList<>();
         try {
             for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
                 Path path = Path.of(entry);
                 if (entry.isEmpty()) {
-                    continue; // Java would look into the current directory; there is nothing of ours.
+                    continue; // An empty entry means the current directory, which is not needed.
                 }
                 if (Files.isDirectory(path)) {
                     Path jar = directory.resolve("classes-" + entries.size() + ".jar");
@@ -43,7 +43,7 @@ final class ClassPath {
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar));
                 Stream<Path> tree = Files.walk(classes)) {
             out.setLevel(0);
-            // Whoever starts it in a directory that is on the class path: what is written here is not for itself.
+            // The output directory may be inside a class path entry. Do not pack the jars into themselves.
             Path ours = jar.toAbsolutePath().getParent();
             for (Path file : tree.filter(Files::isRegularFile)
                     .filter(file -> !file.toAbsolutePath().startsWith(ours))

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Points to be drawn, each as often as every other, in an order that only the seed knows. Not thread-safe. */
+/** Draws kill points in a seeded random order, so that all are used equally often. Not thread-safe. */
 public final class Deck<P extends Comparable<P>> {
 
     private final List<P> all;
@@ -18,15 +18,14 @@ public final class Deck<P extends Comparable<P>> {
         this.random = random;
     }
 
-    /** @param points at least one */
     public static <P extends Comparable<P>> Deck<P> of(Collection<P> points, Random random) {
         if (points.isEmpty()) {
-            throw new IllegalArgumentException("there is no point to choose from");
+            throw new IllegalArgumentException("at least one kill point is required");
         }
         return new Deck<>(points.stream().sorted().toList(), random);
     }
 
-    /** The next one; when all were drawn they are shuffled anew. */
+    /** Returns the next point. Reshuffles after all points have been drawn. */
     public P draw() {
         if (left.isEmpty()) {
             left.addAll(all);
@@ -35,7 +34,7 @@ public final class Deck<P extends Comparable<P>> {
         return left.remove(left.size() - 1);
     }
 
-    /** It was drawn in vain, and comes again after those that are left: one that cannot be hit for a while holds up no other. */
+    /** Requeues a missed point after the remaining ones, so that a point that is hard to hit does not delay the others. */
     public void putBack(P point) {
         left.add(0, point);
     }

@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Brings engines to their kill points and injects each {@link Fault}. Not thread-safe. */
+/** Runs engines up to a kill point and injects a {@link Fault} there. Not thread-safe. */
 final class EngineFaults {
 
     private static final String HEAP = "256m";
@@ -66,7 +66,7 @@ final class EngineFaults {
     void inject(ProofSettings.Act act, BiConsumer<KillPoint, Integer> onHit) throws SQLException {
         Set<KillPoint> points = EnumSet.copyOf(act.points());
         if (act.fault() != Fault.ENGINE) {
-            // An engine that survives has found its position long ago.
+            // A surviving engine does not search for its position again.
             points.remove(KillPoint.SEARCHING);
             survivors.add(startEngine());
         }

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The engine's proof: injects faults while writers commit, then counts the rows in the tables against the raw topics. */
+/** Crash test of the engine: injects faults while writers commit, then compares the tables with the raw topics. */
 public final class EngineProof {
 
     private static final int LOG_INTERVAL_SECONDS = 5;
@@ -49,7 +49,7 @@ public final class EngineProof {
             faults.inject(act, (point, number) -> record(act, point, number));
         }
         writers.finish();
-        bed.print("The writers have ended; one more engine brings what is left, and all is counted");
+        bed.print("Writers stopped; a final engine publishes the remaining rows, then all rows are counted");
         Counts counts = count(faults);
 
         Verdict verdict = new Verdict(settings.seed(), kills);
@@ -86,9 +86,9 @@ public final class EngineProof {
         try (TopicScan scan = bed.scan(List.of(topics.rawEvents(), topics.rawCommands()))) {
             Witness witness = new Witness(bed.sql, scan);
             Child engine = faults.startEngine();
-            bed.require(witness.readToMarker(0, bed.timeout), "the last row did not arrive");
+            bed.require(witness.readToMarker(0, bed.timeout), "the first marker row did not arrive");
             // That row's transaction may still be open in other partitions. The next one begins only after it.
-            bed.require(witness.readToMarker(1, bed.timeout), "the row after the last did not arrive");
+            bed.require(witness.readToMarker(1, bed.timeout), "the second marker row did not arrive");
             engine.kill();
             return witness.readToEnd();
         }

@@ -1,13 +1,13 @@
 package io.tailrace.proof;
 
-/** What is done to the running parts. */
+/** The failures that the engine's crash test can inject. */
 public enum Fault {
     /** The engine is killed with SIGKILL, and a new one is started. */
     ENGINE,
-    /** PostgreSQL is stopped as a crash would stop it, and started again; its slot may go back. */
+    /** PostgreSQL is stopped in immediate mode and restarted. The slot's position may move backward. */
     POSTGRES,
     /** The broker is killed with SIGKILL, and started again on its data. */
     BROKER,
-    /** The engine is stopped by SIGSTOP, another one takes over, and the first one wakes up in the middle of what it did. */
+    /** The engine is paused with SIGSTOP and resumed after a standby has taken over. */
     ZOMBIE
 }

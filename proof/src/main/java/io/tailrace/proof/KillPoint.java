@@ -4,17 +4,17 @@ import io.tailrace.engine.publish.BatchWatcher.Step;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Where the engine was when it happened. Counted by what the engine itself said that it had reached. */
+/** The step that the engine has reached when a fault is injected, as reported by the engine. */
 public enum KillPoint {
-    /** A batch is in hand, its Kafka transaction has not begun. */
+    /** A batch is read, and its Kafka transaction has not started. */
     BEFORE_SEND(Step.BEFORE_SEND),
-    /** All of it is sent, the transaction is open. */
+    /** The batch is sent, and the transaction is still open. */
     BETWEEN_SEND_AND_COMMIT(Step.BEFORE_COMMIT),
-    /** Committed, and only Kafka knows. */
+    /** The transaction is committed, and Debezium has not been notified. */
     AFTER_COMMIT(Step.AFTER_COMMIT),
-    /** The position is shown to Debezium, not confirmed to the slot. */
+    /** The position is passed to Debezium but not yet confirmed to the slot. */
     BEFORE_FLUSH(Step.BEFORE_FLUSH),
-    /** It has started and published nothing yet: it still looks for its place in the log. */
+    /** The engine is searching the WAL for its resume position and has published nothing. */
     SEARCHING(null),
     /** Any moment while rows flow. */
     RANDOM(null);

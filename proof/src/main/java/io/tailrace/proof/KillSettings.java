@@ -4,9 +4,9 @@ import io.tailrace.contract.config.RouterConfig.Guarantee;
 import java.time.Duration;
 
 /**
- * Settings of the router's and the executor's proof.
+ * Settings for the crash tests of the router and the executor.
  *
- * @param seed for the writers and the kill moments; it does not fix the machine's timing
+ * @param seed seeds the writers and the kill times; timing still varies between runs
  * @param guarantee at-least-once selects the control run, which must find duplicates
  * @param patience the timeout of every wait
  */
@@ -14,7 +14,7 @@ public record KillSettings(int kills, long seed, Guarantee guarantee, Duration p
 
     public KillSettings {
         if (kills < 1) {
-            throw new IllegalArgumentException("at least one kill, not " + kills);
+            throw new IllegalArgumentException("kills must be at least 1, but is " + kills);
         }
     }
 

@@ -8,28 +8,26 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * One run.
+ * Settings for the engine's crash test.
  *
- * @param acts what happens, one after the other, to the same servers and the same rows
- * @param seed of the writers and of the choice of moments; the machine's own timing is not in it
- * @param workload what is written
- * @param resume what is proved, or the control
- * @param patience how long anything may take that must come, such as a new engine to be ready
+ * @param acts phases that run in order, on the same servers and rows
+ * @param seed seeds the writers and the kill times; timing still varies between runs
+ * @param resume selects Tailrace's engine or the control run
+ * @param patience the timeout of every wait
  */
 public record ProofSettings(List<Act> acts, long seed, WorkloadKind workload, Resume resume, Duration patience) {
 
-    /** Longer than Kafka keeps the open transaction of a client that has died, by default. */
+    /** Exceeds the default time for which Kafka keeps a dead client's transaction open. */
     public static final Duration PATIENCE = Duration.ofSeconds(180);
 
     /**
-     * One kind of fault.
+     * A phase of the run that injects one kind of fault repeatedly.
      *
-     * @param kills how often, at least 1
-     * @param points where; those that the fault knows, each as often as every other
+     * @param points the kill points; those that apply to the fault are used equally often
      */
     public record Act(Fault fault, int kills, Set<KillPoint> points) {
 
-        /** Everywhere. */
+        /** Uses all kill points. */
         public Act(Fault fault, int kills) {
             this(fault, kills, EnumSet.allOf(KillPoint.class));
         }
@@ -38,7 +36,7 @@ public record ProofSettings(List<Act> acts, long seed, WorkloadKind workload, Re
             Objects.requireNonNull(fault, "fault");
             points = Set.copyOf(points);
             if (kills < 1) {
-                throw new IllegalArgumentException("at least one kill, not " + kills);
+                throw new IllegalArgumentException("kills must be at least 1, but is " + kills);
             }
         }
     }
@@ -47,9 +45,9 @@ public record ProofSettings(List<Act> acts, long seed, WorkloadKind workload, Re
         acts = List.copyOf(acts);
         Objects.requireNonNull(workload, "workload");
         Objects.requireNonNull(resume, "resume");
-        Objects.requireNonNull(patience, "patience");
+        Objects.requireNonNull(patience, "timeout");
         if (resume == Resume.STOCK && acts.stream().anyMatch(act -> act.fault() == Fault.ZOMBIE)) {
-            throw new IllegalArgumentException("stock has no standby: nobody would succeed the one that is stopped");
+            throw new IllegalArgumentException("the zombie fault needs a standby, and stock has no standby");
         }
     }
 

@@ -1,6 +1,6 @@
 package io.tailrace.proof;
 
-/** A proof cannot continue, for example because a wait timed out. Nothing is proved. */
+/** Thrown when a crash test cannot continue, for example after a timeout. The run has no result. */
 public final class ProofStuck extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -33,10 +33,10 @@ public final class Replays {
                 .toList();
         rows.forEach(row -> ids(channel).add(row.letter().rowId()));
         if (report.ending() != Replay.Ending.COMPLETE || report.remaining() > 0) {
-            unfinished.add("A replay of %s ended as %s, %d rows were not reached: %s"
+            unfinished.add("Replay of %s ended as %s with %d rows remaining: %s"
                     .formatted(channel, report.ending(), report.remaining(), report.because()));
         }
-        bed.log("%d %s are replayed".formatted(rows.size(), channel));
+        bed.log("Replayed %d %s".formatted(rows.size(), channel));
         return rows;
     }
 

@@ -1,9 +1,12 @@
 package io.tailrace.proof;
 
-/** How the capture finds its place again. */
+/** Selects whose logic finds the WAL position after a restart: Tailrace's or Debezium's. */
 public enum Resume {
-    /** Tailrace's engine as it is. */
+    /** Tailrace's unmodified engine. */
     TAILRACE,
-    /** The control: the same rows and the same mapping, with Debezium's own stream, offsets and search, at least once. */
+    /**
+     * The control run: Tailrace's row mapping with Debezium's stream, offsets and position search. Delivers at least
+     * once.
+     */
     STOCK
 }

@@ -33,8 +33,8 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * What every proof runs on: PostgreSQL, a broker in its own JVM, child JVMs and progress output. Closing it stops them all. Data and logs
- * stay in the directory, which the caller removes. Not thread-safe.
+ * The environment of a crash test: PostgreSQL, a broker in its own JVM, child JVMs and progress output. Closing it
+ * stops all processes. Data and logs stay in the directory, which the caller removes. Not thread-safe.
  */
 public final class Testbed implements AutoCloseable {
 
@@ -61,7 +61,7 @@ public final class Testbed implements AutoCloseable {
         this.timeout = timeout;
         this.progress = progress;
         this.cancelled = cancelled;
-        progress.accept("PostgreSQL and a broker start; data and logs are in " + directory);
+        progress.accept("Starting PostgreSQL and a broker; data and logs are in " + directory);
         classPath = ClassPath.inJars(directory);
         postgres = EmbeddedPostgres.builder()
                 .dataDirectory(directory.resolve("postgres"))
@@ -164,7 +164,7 @@ public final class Testbed implements AutoCloseable {
         return directory.resolve(main.getSimpleName() + ".jsa");
     }
 
-    /** Prints a progress line after the elapsed time. */
+    /** Prints a progress line, prefixed with the elapsed time. */
     public void log(String text) {
         progress.accept("%5.0f s  %s".formatted(elapsedSeconds(), text));
     }
@@ -187,7 +187,7 @@ public final class Testbed implements AutoCloseable {
 
     public void requireNotCancelled(long kills, int planned) {
         if (cancelled.getAsBoolean()) {
-            throw new ProofStuck("asked to end after %d of %d kills; nothing is proved".formatted(kills, planned));
+            throw new ProofStuck("cancelled after %d of %d kills; nothing is proved".formatted(kills, planned));
         }
     }
 

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The result of a proof: figures in print order, violations and gaps. A gap is a situation that never occurred, so that the run proves
- * nothing about it. Not thread-safe.
+ * The result of a crash test: figures in print order, violations and coverage gaps. A gap is a situation that never
+ * occurred and was therefore not tested. Not thread-safe.
  */
 public final class Verdict {
 
@@ -52,7 +52,8 @@ public final class Verdict {
         violations("attemptsBurnedByOutage", burned.values().stream().reduce(0, Integer::sum));
         burned.entrySet().stream()
                 .limit(Examples.LIMIT)
-                .forEach(row -> examples.add("attempts burned: %d of %s".formatted(row.getValue(), row.getKey())));
+                .forEach(row ->
+                        examples.add("%d unexpected attempts used by row %s".formatted(row.getValue(), row.getKey())));
     }
 
     public void examples(List<String> more) {
@@ -71,7 +72,7 @@ public final class Verdict {
     public void expectEveryPoint(String prefix) {
         killsByPoint.forEach((point, count) -> {
             if (count == 0) {
-                gap("%s at %s: nothing is proved of it. More kills hit it.".formatted(prefix, point));
+                gap("%s at %s, so that point is untested. Run again with more kills.".formatted(prefix, point));
             }
         });
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class DeckTest {
 
     @Test
-    void whatWasDrawnInVainComesAgainAfterTheOthersAndBeforeAnyIsDealtTwice() {
+    void missedPointIsDrawnAgainBeforeReshuffle() {
         List<String> points = List.of("a", "b", "c");
         Deck<String> deck = Deck.of(points, new Random(1));
         for (int round = 0; round < 5; round++) {

@@ -14,16 +14,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The short crash loop: nothing lost, doubled or out of order, whoever is killed when. Its control is {@link StockResumeTest}. */
+/** A short run of the engine's crash test with every fault. {@link StockResumeTest} is its control. */
 class EngineProofTest {
 
-    /** Kept when something was found. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
     @Test
     @Tag("ci")
-    void nothingIsLostOrDoubledWhoeverIsKilled() throws Exception {
+    void noFaultLosesOrDuplicatesRows() throws Exception {
         Verdict verdict = run(
                 directory,
                 Resume.TAILRACE,
@@ -37,7 +36,7 @@ class EngineProofTest {
         assertThat((Long) verdict.json().get("rowsRead"))
                 .isEqualTo(verdict.json().get("rowsCommitted"))
                 .isGreaterThan(6_000);
-        // Each is dealt as often. But an engine that has found its place before it is hit searches no more.
+        // Points are drawn equally often, but an engine may finish its search before the kill.
         assertThat(counts(verdict, "killsByPoint"))
                 .containsOnlyKeys(
                         "beforeSend", "betweenSendAndCommit", "afterCommit", "beforeFlush", "searching", "random")

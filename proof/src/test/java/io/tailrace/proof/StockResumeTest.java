@@ -12,17 +12,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The control of the crash loop. It tests the proof, not the product. */
+/** Checks that the engine's crash test can detect lost rows, by running it on unmodified Debezium. */
 @Tag("long")
 class StockResumeTest {
 
-    /** Kept when the control has shown nothing. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
     /** A batch ends within the rows of a COPY, its offset is stored, and the engine dies before the next one is sent. */
     @Test
-    void debeziumsOwnResumeLosesRowsAndTheProofSaysSo() throws Exception {
+    void detectsRowsLostByStockDebezium() throws Exception {
         Verdict verdict = EngineProofTest.run(
                 directory,
                 Resume.STOCK,

@@ -22,7 +22,7 @@ public final class ChildJvm extends JavaProcess {
         return new Builder(mainClass);
     }
 
-    /** Not thread-safe; may start more than one. */
+    /** Configures a child JVM. Reusable, but not thread-safe. */
     public static final class Builder {
         private final String mainClass;
         private String heap = "256m";
@@ -34,13 +34,13 @@ public final class ChildJvm extends JavaProcess {
             this.mainClass = mainClass;
         }
 
-        /** The largest heap, as in {@code -Xmx}. */
+        /** Sets the maximum heap, as in {@code -Xmx}. */
         public Builder heap(String size) {
             this.heap = size;
             return this;
         }
 
-        /** Something before the class path of the test. */
+        /** Prepends an entry to the test's class path. */
         public Builder classPath(Path first) {
             this.classPath = first + java.io.File.pathSeparator + classPath;
             return this;

@@ -11,19 +11,18 @@ public interface KafkaServer extends AutoCloseable {
     /** {@code in-process} (the default) or {@code testcontainers}, which needs a Docker engine. */
     String KIND_PROPERTY = "tailrace.test.kafka";
 
-    /** Image of the container. */
+    /** The system property that overrides the container image. */
     String IMAGE_PROPERTY = "tailrace.test.kafka.image";
 
-    /** Of brokers in KRaft mode. */
     String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-    /** What clients call {@code bootstrap.servers}; the same through every restart. */
+    /** Returns the value for {@code bootstrap.servers}, which is stable across restarts. */
     String bootstrapServers();
 
-    /** Takes the broker away until {@link #start}. Aborts the calling test where that is not possible. */
+    /** Stops the broker until {@link #start}. Aborts the calling test if this kind of broker cannot restart. */
     void stop();
 
-    /** Brings the broker back on the same address and data; does nothing if it runs. */
+    /** Restarts the broker on the same address and data. Does nothing if it is running. */
     void start();
 
     @Override
@@ -35,26 +34,23 @@ public interface KafkaServer extends AutoCloseable {
         return switch (kind) {
             case "in-process" ->
                 new InProcess(EmbeddedBroker.builder()
-                        // An open transaction of a killed client ends on time, not up to ten seconds after it. For
-                        // tests
-                        // only: a broker that comes back from a crash must not look before it leads its partitions
-                        // again.
+                        // Abort a killed client's transaction on time, not up to 10 s late. Only for tests: after a
+                        // crash, the broker must lead its partitions again before this check runs.
                         .setting("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500")
-                        // A member that was killed is noticed as soon as its test wants: others need not wait out six
-                        // seconds.
+                        // Let tests detect a killed group member sooner than the default minimum of 6 s.
                         .setting("group.min.session.timeout.ms", "1000")
-                        // Everybody may do everything until a test forbids it: see Stack#forbidWrites.
+                        // Allow everything until a test adds an ACL: see Stack#forbidWrites.
                         .setting("authorizer.class.name", AUTHORIZER)
                         .setting("allow.everyone.if.no.acl.found", "true")
                         .start());
             case "testcontainers" -> Container.launch();
             default ->
                 throw new IllegalArgumentException(
-                        "-D" + KIND_PROPERTY + "=" + kind + ": it is in-process or testcontainers");
+                        "-D" + KIND_PROPERTY + "=" + kind + ": expected in-process or testcontainers");
         };
     }
 
-    /** In this JVM. */
+    /** A broker in this JVM. */
     record InProcess(EmbeddedBroker broker) implements KafkaServer {
 
         @Override
@@ -78,10 +74,10 @@ public interface KafkaServer extends AutoCloseable {
         }
     }
 
-    /** In a container, set up as the embedded broker is. */
+    /** A broker in a Docker container, configured like the embedded one. */
     record Container(KafkaContainer container) implements KafkaServer {
 
-        @SuppressWarnings("resource") // closed with the record that it is handed to
+        @SuppressWarnings("resource") // closed by Container.close()
         static Container launch() {
             KafkaContainer container = new KafkaContainer(
                             DockerImageName.parse(System.getProperty(IMAGE_PROPERTY, "apache/kafka:4.3.1"))
@@ -106,7 +102,7 @@ public interface KafkaServer extends AutoCloseable {
             return container.getBootstrapServers();
         }
 
-        /** A container that starts again gets another port, and its clients would never find it. */
+        /** Unsupported, because a restarted container gets a different port. */
         @Override
         public void stop() {
             Assumptions.abort("A broker outage needs -D" + KIND_PROPERTY + "=in-process");

@@ -7,7 +7,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A clock that stands still until a test moves it, forwards or backwards. Thread-safe; views of other zones move with it. */
+/** A clock that changes only when a test sets or advances it. Thread-safe; copies for other zones share its time. */
 public final class MutableClock extends Clock {
 
     private final AtomicReference<Instant> now;

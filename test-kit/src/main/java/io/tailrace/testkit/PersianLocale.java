@@ -3,12 +3,15 @@ package io.tailrace.testkit;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 
-/** A default locale in which {@code %d} writes other digits than 0 to 9. Text for programs must not depend on it. */
+/**
+ * Runs code under the Persian locale, in which {@code %d} prints non-ASCII digits. Machine-readable text must not
+ * depend on the locale.
+ */
 public final class PersianLocale {
 
     private PersianLocale() {}
 
-    /** Calls with that locale as the default of the whole JVM. */
+    /** Changes the default format locale of the whole JVM for the duration of the call. */
     public static <T> T during(Callable<T> work) throws Exception {
         Locale before = Locale.getDefault(Locale.Category.FORMAT);
         Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("fa-IR"));

@@ -7,7 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A test class on a real PostgreSQL and a real broker: each test that takes a {@link Stack} as parameter gets a fresh one. */
+/**
+ * Marks a test class that uses the shared PostgreSQL and Kafka servers. Each test with a {@link Stack} parameter gets a
+ * fresh one.
+ */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

@@ -10,12 +10,12 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * What programs, scripts, configuration files and dashboards rely on, as it was released: text files in {@code
- * docs/reference/released/}, one line for each thing.
+ * Checks backward compatibility against the released API, options, keys and metrics listed in {@code
+ * docs/reference/released/}.
  *
- * <p>A line is {@code <subject>: <what it offers>} or {@code <subject>: must <what it asks of its user>}. A later build offers all that
- * was released and asks no more than that of a subject that was released. What is new is free until it is recorded, with {@code
- * -Dsurface.record}.
+ * <p>Each line is either {@code <subject>: <feature>} or {@code <subject>: must <requirement>}. A build must keep every
+ * released feature and add no requirement to a released subject. New lines are not protected until they are recorded
+ * with {@code -Dsurface.record}.
  */
 public final class ReleasedSurface {
 
@@ -31,25 +31,24 @@ public final class ReleasedSurface {
         this.subjects = subjects;
     }
 
-    /** A whole file, named without its ending. */
+    /** Selects a whole file, named without its extension. */
     public static ReleasedSurface of(String name) {
         return of(name, ".*");
     }
 
     /**
-     * Some lines of a file that several tests hold.
+     * Selects part of a file that several tests share.
      *
-     * @param subjects a regular expression that takes their subjects, and no others
+     * @param subjects a regular expression that matches exactly the subjects to check
      */
     public static ReleasedSurface of(String name, String subjects) {
         return new ReleasedSurface(DIRECTORY.resolve(name + ".txt"), Pattern.compile(subjects));
     }
 
     /**
-     * Compares, and records what is new if that was asked for.
+     * Compares this build's lines with the released ones, and records them under {@code -Dsurface.record}.
      *
-     * @param today the lines of this build
-     * @throws AssertionError when something released is gone, or asks for more; nothing is recorded then
+     * @throws AssertionError if a feature was removed or a requirement added; nothing is recorded then
      */
     public void holds(Collection<String> today) throws IOException {
         List<String> released = recorded();
@@ -66,7 +65,7 @@ public final class ReleasedSurface {
         }
     }
 
-    /** Those that are recorded. */
+    /** Returns the released lines of the selected subjects. */
     public List<String> lines() throws IOException {
         return recorded().stream().filter(this::isMine).toList();
     }
@@ -86,15 +85,15 @@ public final class ReleasedSurface {
                 .toList();
         List<String> text = new ArrayList<>();
         if (!gone.isEmpty()) {
-            text.add("Released, and gone or changed:");
+            text.add("Removed or changed since the release:");
             gone.forEach(line -> text.add("  " + line));
             text.add("Users rely on these lines of " + file.getFileName()
-                    + ". Keep each as it was; a better one may stand beside it.");
+                    + ". Restore them; a replacement may be added alongside.");
         }
         if (!asked.isEmpty()) {
-            text.add("Asked of users now, and not by the release:");
+            text.add("New requirements since the release:");
             asked.forEach(line -> text.add("  " + line));
-            text.add("What they have breaks. Do without it, or give it a default.");
+            text.add("These break existing users. Remove each requirement or provide a default.");
         }
         return String.join("\n", text);
     }

@@ -35,7 +35,7 @@ final class SharedServers {
         return server;
     }
 
-    /** A test may have taken a server away and failed before it brought it back. */
+    /** Restarts any server that a failed test left stopped. */
     synchronized void mend() {
         if (postgres != null) {
             postgres.start();

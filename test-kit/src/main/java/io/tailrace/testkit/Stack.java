@@ -33,10 +33,10 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one test sees of the shared servers: a database of its own, empty, and a namespace of its own, with which it begins the
- * names of its topics, groups and slots. Both are made when first asked for and removed after the test.
+ * Gives one test its own empty database and namespace on the shared servers. The namespace prefixes the test's topics,
+ * groups and slots. The database is created on first use; databases and topics are removed after the test.
  *
- * <p>Tests get it as a parameter: see {@link RealParts}. Thread-safe.
+ * <p>Injected as a test parameter: see {@link RealParts}. Thread-safe.
  */
 public final class Stack {
 
@@ -46,22 +46,22 @@ public final class Stack {
     private @Nullable String database;
     private boolean topicsMade;
 
-    /** The process id keeps the tests of two JVMs apart, should they share a broker. */
+    /** The process id keeps namespaces unique if two JVMs share a broker. */
     Stack() {
         this.namespace = "t" + Long.toString(ProcessHandle.current().pid(), 36) + "x" + COUNT.incrementAndGet();
     }
 
-    /** Lower-case letters and digits; no other test has it. */
+    /** Returns this test's unique prefix of lower-case letters and digits. */
     public String namespace() {
         return namespace;
     }
 
-    /** The shared database server, for its outages. Every test finds it running. */
+    /** Returns the shared database server. A test may stop it; it is restarted before the next test. */
     public EmbeddedPostgres postgres() {
         return SharedServers.instance().postgres();
     }
 
-    /** The shared broker, for its outages. Every test finds it running. */
+    /** Returns the shared broker. A test may stop it; it is restarted before the next test. */
     public KafkaServer kafka() {
         return SharedServers.instance().kafka();
     }
@@ -77,7 +77,7 @@ public final class Stack {
         return name;
     }
 
-    /** Makes one more empty database, removed with the first. */
+    /** Creates an additional empty database, which is dropped together with the first. */
     public String anotherDatabase(String suffix) {
         String name = namespace + "_" + suffix;
         postgres().createDatabase(name);
@@ -99,7 +99,7 @@ public final class Stack {
         new Sql(jdbcUrl()).execute(statements);
     }
 
-    /** What clients call {@code bootstrap.servers}. */
+    /** Returns the value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
         synchronized (this) {
             topicsMade = true;
@@ -107,7 +107,7 @@ public final class Stack {
         return kafka().bootstrapServers();
     }
 
-    /** Makes a topic {@code <namespace>.<name>} and returns its full name. */
+    /** Creates the topic {@code <namespace>.<name>} and returns its full name. */
     public String createTopic(String name, int partitions, Map<String, String> settings) {
         String topic = namespace + "." + name;
         try (Admin admin = admin()) {
@@ -115,7 +115,7 @@ public final class Stack {
             await("create topic " + topic, admin.createTopics(List.of(wanted)).all());
             // The broker learns of the topic a moment after the controller has created it.
             if (!Wait.until(Duration.ofSeconds(30), 1, () -> topicNames(admin).contains(topic))) {
-                throw new IllegalStateException("The broker does not know topic " + topic + " 30 s after it was made");
+                throw new IllegalStateException("The broker does not list topic " + topic + " 30 s after its creation");
             }
         }
         return topic;
@@ -125,12 +125,11 @@ public final class Stack {
         return await("list topics", admin.listTopics().names());
     }
 
-    /** Makes a topic {@code <namespace>.<name>} with the broker's settings. */
+    /** Creates the topic {@code <namespace>.<name>} with the broker's defaults. */
     public String createTopic(String name, int partitions) {
         return createTopic(name, partitions, Map.of());
     }
 
-    /** Reads topics as any consumer would. */
     public TopicReader reader() {
         return TopicReader.on(bootstrapServers());
     }
@@ -140,11 +139,11 @@ public final class Stack {
         return Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers()));
     }
 
-    /** Nobody may write this topic any more, full name, until {@link #allowWrites}; all else stays allowed. */
+    /** Denies all writes to a topic, given by its full name, until {@link #allowWrites}. Other operations stay allowed. */
     public void forbidWrites(String topic) {
         ResourcePattern resource = new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL);
         String everybody = "User:*";
-        // Once there is a rule for a topic, what no rule allows is forbidden.
+        // Once a topic has an ACL, other operations must be allowed explicitly.
         List<AclBinding> rules = List.of(
                 new AclBinding(
                         resource, new AccessControlEntry(everybody, "*", AclOperation.ALL, AclPermissionType.ALLOW)),
@@ -155,7 +154,7 @@ public final class Stack {
         }
     }
 
-    /** Takes {@link #forbidWrites} back. */
+    /** Reverts {@link #forbidWrites}. */
     public void allowWrites(String topic) {
         AclBindingFilter all = new AclBindingFilter(
                 new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.LITERAL),
@@ -190,7 +189,7 @@ public final class Stack {
         }
     }
 
-    /** A slot holds its database and the WAL of the whole server, so slots go first, and before them who streams from them. */
+    /** Ends sessions, then drops slots, then databases. A leftover slot would retain the WAL of the whole server. */
     private void dropDatabases() throws SQLException {
         String own = "'^" + Pattern.quote(namespace).replace("\\Q", "").replace("\\E", "") + "(_|$)'";
         try (Connection connection = DriverManager.getConnection(postgres().jdbcUrl());

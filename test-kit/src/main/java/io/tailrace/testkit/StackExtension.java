@@ -5,7 +5,10 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** Hands a fresh {@link Stack} to each test, the same one to its set-up and tear-down methods, and clears it away after them. */
+/**
+ * JUnit extension that injects a fresh {@link Stack} into each test and cleans it up afterwards. The test's setup and
+ * teardown methods get the same instance.
+ */
 final class StackExtension implements ParameterResolver {
 
     private static final Namespace NAMESPACE = Namespace.create(StackExtension.class);
@@ -22,7 +25,7 @@ final class StackExtension implements ParameterResolver {
                 .stack();
     }
 
-    /** The store closes it when its test, tear-down included, is over. */
+    /** JUnit closes this after the test's teardown. */
     private record Held(Stack stack) implements AutoCloseable {
         @Override
         public void close() throws Exception {

@@ -14,10 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link that a test can break: listens on a port of the loopback address and forwards to another. Thread-safe.
+ * A TCP proxy on the loopback address with which tests simulate network failures. Thread-safe.
  *
- * <p>States: forwarding; refusing (new connections are refused); silent (connections stay open and are accepted, no byte gets
- * through; what was sent meanwhile arrives after {@link #resume}, as TCP would do).
+ * <p>The proxy forwards, refuses connections, or is silent. While silent, it accepts and keeps connections but delays
+ * all data until {@link #resume}.
  */
 public final class TcpProxy implements AutoCloseable {
 
@@ -31,11 +31,11 @@ public final class TcpProxy implements AutoCloseable {
     private volatile InetSocketAddress target;
     private final int port;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-    // By the client's side of the same connection.
+    // Server sockets by client socket.
     private final Map<Socket, Socket> servers = new ConcurrentHashMap<>();
-    // Sides of the server that are left open although nobody is behind them any more.
+    // Server sockets that stay open after their client was reset.
     private final Set<Socket> abandoned = ConcurrentHashMap.newKeySet();
-    // Connections that are silent whatever the others do, by the port from which they reach the server.
+    // Permanently silent connections, by the client port that the server sees.
     private final Set<Integer> silenced = ConcurrentHashMap.newKeySet();
     private final Object gate = new Object();
     // Both guarded by gate.
@@ -59,12 +59,12 @@ public final class TcpProxy implements AutoCloseable {
         }
     }
 
-    /** The port to connect to, on 127.0.0.1; the same for as long as the proxy lives. */
+    /** Returns the proxy's port on 127.0.0.1, which never changes. */
     public int port() {
         return port;
     }
 
-    /** Resets every connection that is open now; new ones get through. */
+    /** Resets all open connections. New connections still work. */
     public void cutAll() {
         for (Socket socket : sockets) {
             reset(socket);
@@ -72,8 +72,8 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /**
-     * Resets every connection on the client's side alone: the server believes in it still, as after a cut cable. New ones get
-     * through.
+     * Resets only the client side of all connections, leaving the server with half-open ones. New connections still
+     * work.
      */
     public void abandonAll() {
         servers.forEach((client, server) -> {
@@ -93,15 +93,15 @@ public final class TcpProxy implements AutoCloseable {
         cutAll();
     }
 
-    /** Lets no byte through, in either direction, and closes nothing, until {@link #resume}. */
+    /** Delays all data in both directions until {@link #resume}, without closing connections. */
     public void silence() {
         change(State.SILENT);
     }
 
     /**
-     * Lets no byte through any more on one connection, in either direction, and does not close it: as a firewall that has forgotten it.
+     * Blocks one connection permanently without closing it, like a firewall that dropped its state.
      *
-     * @param clientPort as the server sees it
+     * @param clientPort the client port that the server sees
      */
     public void silenceForEver(int clientPort) {
         silenced.add(clientPort);
@@ -112,7 +112,7 @@ public final class TcpProxy implements AutoCloseable {
         change(State.FORWARDING);
     }
 
-    /** Connections that are open now. */
+    /** Counts the open connections. */
     public int connections() {
         return sockets.size() / 2;
     }
@@ -140,7 +140,7 @@ public final class TcpProxy implements AutoCloseable {
                     accept(listen(port));
                 }
             } catch (IOException e) {
-                throw new UncheckedIOException("Proxy port " + port, e);
+                throw new UncheckedIOException("Cannot open or close proxy port " + port, e);
             }
             gate.notifyAll();
         }
@@ -153,7 +153,7 @@ public final class TcpProxy implements AutoCloseable {
         return socket;
     }
 
-    /** Called with the gate held. */
+    /** The caller must hold {@link #gate}. */
     private void accept(ServerSocket socket) {
         listener = socket;
         thread("proxy accept " + port, () -> {
@@ -163,7 +163,7 @@ public final class TcpProxy implements AutoCloseable {
                     thread("proxy connect " + port, () -> connect(client));
                 }
             } catch (IOException closed) {
-                // The listener was closed: refusing, or the end.
+                // The listener was closed by refuse() or close().
             }
         });
     }
@@ -184,7 +184,7 @@ public final class TcpProxy implements AutoCloseable {
             int link = server.getLocalPort();
             thread("proxy out " + port, () -> pump(client, server, link));
             thread("proxy back " + port, () -> pump(server, client, link));
-            // A refusal may have come between the gate and the registration of the second socket.
+            // refuse() or close() may have run after the state check and before the server socket was registered.
             synchronized (gate) {
                 if (state == State.REFUSING || state == State.CLOSED) {
                     reset(client);
@@ -197,7 +197,7 @@ public final class TcpProxy implements AutoCloseable {
         }
     }
 
-    /** One direction. The end of one side's stream ends the other's, with a reset if it was not an orderly end. */
+    /** Copies one direction of a connection. Propagates the end of the stream, and resets both sockets after an error. */
     private void pump(Socket from, Socket to, int link) {
         byte[] buffer = new byte[1 << 16];
         try {
@@ -223,7 +223,7 @@ public final class TcpProxy implements AutoCloseable {
         }
     }
 
-    /** Waits while silent; false when nothing may pass any more. */
+    /** Blocks while the connection is silent. Returns false if the proxy is refusing or closed. */
     private boolean passGate(int link) {
         synchronized (gate) {
             while (state == State.SILENT || (silenced.contains(link) && state != State.CLOSED)) {
@@ -247,7 +247,7 @@ public final class TcpProxy implements AutoCloseable {
             socket.setSoLinger(true, 0);
             socket.close();
         } catch (IOException gone) {
-            // Closed by its peer a moment ago: that is what was wanted.
+            // The socket is already closed.
         }
     }
 

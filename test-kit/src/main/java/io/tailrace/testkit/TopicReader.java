@@ -19,8 +19,8 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads topics from their beginning with a plain consumer: a witness that shares no code with what it watches. Immutable; each
- * read opens and closes a consumer of its own, without a group.
+ * Reads topics from the beginning for test assertions, with a plain consumer that shares no code with the product.
+ * Immutable; each read uses a new consumer without a group.
  */
 public final class TopicReader {
 
@@ -34,20 +34,20 @@ public final class TopicReader {
         this.isolation = isolation;
     }
 
-    /** Sees what is committed, as every reader of Tailrace's topics should. */
+    /** Returns a reader of committed records. */
     public static TopicReader on(String bootstrapServers) {
         return new TopicReader(bootstrapServers, IsolationLevel.READ_COMMITTED);
     }
 
-    /** Sees also what is open or was aborted. */
+    /** Returns a reader that also sees open and aborted transactions. */
     public TopicReader uncommitted() {
         return new TopicReader(bootstrapServers, IsolationLevel.READ_UNCOMMITTED);
     }
 
     /**
-     * All records up to the end that the topics have when the call begins, by topic, partition and offset. With
-     * {@code read_committed} it waits for the transactions that are open then. They may be committed already: a commit returns before its
-     * markers are written, and up to the last stable offset its records would be missing.
+     * Returns all records up to the current end offsets, sorted by topic, partition and offset. With {@code
+     * read_committed} it waits for open transactions. A commit returns before its markers are written, so stopping at
+     * the last stable offset could miss committed records.
      *
      * @throws IllegalStateException if a topic does not exist, or the end is not reached within 60 s
      */
@@ -65,15 +65,15 @@ public final class TopicReader {
         return inOrder(read);
     }
 
-    /** Waits until a topic holds at least {@code count} records; returns all that were there by then. */
+    /** Waits for at least {@code count} records and returns all records read. */
     public List<ConsumerRecord<byte[], byte[]>> awaitCount(int count, Duration atMost, String... topics) {
         return await("at least " + count + " records", read -> read.size() >= count, atMost, topics);
     }
 
     /**
-     * Waits until what was read so far satisfies a condition; returns all that was read by then.
+     * Waits until the records read satisfy the condition, and returns them.
      *
-     * @throws AssertionError if that takes longer; its message says what was wanted and how much was read
+     * @throws AssertionError after the timeout
      */
     public List<ConsumerRecord<byte[], byte[]>> await(
             String wanted,
@@ -87,7 +87,7 @@ public final class TopicReader {
                 if (System.nanoTime() > deadline) {
                     throw new AssertionError(String.format(
                             Locale.ROOT,
-                            "Wanted %s in %s within %d ms; read %d records",
+                            "Expected %s in %s within %d ms; read %d records",
                             wanted,
                             String.join(", ", topics),
                             TimeUnit.NANOSECONDS.toMillis(atMost.toNanos()),
@@ -99,7 +99,7 @@ public final class TopicReader {
         return inOrder(read);
     }
 
-    /** The value of a header as text, the last one if it is there more than once, or null. */
+    /** Returns the last value of a header as text, or null. */
     public static @Nullable String header(ConsumerRecord<?, ?> of, String name) {
         Header header = of.headers().lastHeader(name);
         return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);

@@ -1,6 +1,6 @@
 /**
- * Fixtures for tests on real parts: one PostgreSQL and one broker per test JVM, a fresh database and topic prefix per
- * test, and the means to break things while they run.
+ * Fixtures for integration tests: one PostgreSQL and one broker per JVM, a fresh database and topic prefix per test,
+ * and fault injection.
  */
 @NullMarked
 package io.tailrace.testkit;

@@ -12,7 +12,7 @@ class ChildJvmTest {
 
     private static final Duration AT_MOST = Duration.ofSeconds(20);
 
-    /** Says what it was given, answers SIGTERM with exit code 7, and counts until it is ended. */
+    /** Prints its settings, then counts forever. Exits with code 7 on SIGTERM. */
     public static final class Counter {
         public static void main(String[] arguments) throws Exception {
             Runtime.getRuntime()
@@ -27,7 +27,7 @@ class ChildJvmTest {
     }
 
     @Test
-    void runsOnTheClassPathOfTheTestWithWhatItIsGiven() {
+    void passesHeapPropertiesAndArguments() {
         try (ChildJvm child = ChildJvm.of(Counter.class)
                 .heap("64m")
                 .property("colour", "green")
@@ -40,7 +40,7 @@ class ChildJvmTest {
     }
 
     @Test
-    void aKillGivesItNoChance() {
+    void killSkipsShutdownHooks() {
         ChildJvm child = ChildJvm.of(Counter.class).arguments("x").start();
         child.awaitLine("count", AT_MOST);
         child.kill();
@@ -53,7 +53,7 @@ class ChildJvmTest {
     }
 
     @Test
-    void aPausedOneDoesNothingAndThenGoesOn() throws Exception {
+    void pausesAndResumesProcess() throws Exception {
         try (ChildJvm child = ChildJvm.of(Counter.class).arguments("x").start()) {
             child.awaitLine("count 3", AT_MOST);
             child.pause();

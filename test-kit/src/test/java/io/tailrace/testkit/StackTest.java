@@ -23,7 +23,7 @@ class StackTest {
     private static final Duration AT_MOST = Duration.ofSeconds(20);
     private static final Set<String> NAMESPACES = new HashSet<>();
 
-    /** The second run finds nothing of the first, whatever that left behind. */
+    /** The second repetition checks that the first one's leftovers were removed. */
     @RepeatedTest(2)
     void everyTestStartsEmpty(Stack stack) throws Exception {
         assertThat(NAMESPACES.add(stack.namespace())).isTrue();
@@ -42,12 +42,12 @@ class StackTest {
                 "SELECT pg_create_logical_replication_slot('" + stack.namespace() + "', 'pgoutput')");
         stack.anotherDatabase("second");
         stack.createTopic("left", 2);
-        // Left open on purpose: the database must go all the same.
+        // Left open on purpose: cleanup must still drop the database.
         stack.connect().createStatement().execute("BEGIN; INSERT INTO only_here VALUES (1)");
     }
 
     @Test
-    void theReaderSeesWhatWasCommittedAndWaitsForMore(Stack stack) {
+    void readerReturnsCommittedRecordsAndAwaitsMore(Stack stack) {
         String topic = stack.createTopic("read", 3);
         try (KafkaProducer<byte[], byte[]> producer = transactional(stack)) {
             send(producer, topic, true, "a", "b", "c");
@@ -73,7 +73,7 @@ class StackTest {
     }
 
     @Test
-    void anOutageOfEitherServerEndsOnTheSameAddress(Stack stack) throws Exception {
+    void serversRestartOnSameAddress(Stack stack) throws Exception {
         String topic = stack.createTopic("kept", 1);
         stack.execute("CREATE TABLE kept AS SELECT 1 AS n");
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class TcpProxyTest {
 
     @Test
-    void aDatabaseLinkIsCutRefusedSilentAndWellAgain(Stack stack) throws Exception {
+    void cutsRefusesSilencesAndResumesConnections(Stack stack) throws Exception {
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             String url = stack.jdbcUrl().replace(":" + stack.postgres().port() + "/", ":" + proxy.port() + "/");
             Connection cut = DriverManager.getConnection(url);
@@ -32,7 +32,7 @@ class TcpProxyTest {
             }
 
             proxy.refuse();
-            // The kernel may still take one that came while the socket was being closed.
+            // The kernel may still accept a connection while the listener closes.
             Awaitility.await()
                     .atMost(Duration.ofSeconds(10))
                     .untilAsserted(() -> assertThatThrownBy(() -> DriverManager.getConnection(url))

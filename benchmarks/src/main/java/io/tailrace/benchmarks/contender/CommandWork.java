@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * What every contender's handler does: it writes one row, its effect, with the moment at which the command began first. A command whose
- * payload says so fails when it is run first, before its effect is written. Thread-safe.
+ * The handler logic that all contenders share: inserts one effect row with the time of the command's first start. A
+ * command marked {@code failsFirst} fails its first run before it writes. Thread-safe.
  */
 final class CommandWork {
 
@@ -23,17 +23,17 @@ final class CommandWork {
 
     private final ConcurrentMap<Integer, Long> failed = new ConcurrentHashMap<>();
 
-    /** It was to fail. */
+    /** The planned failure of a command's first run. */
     static final class Failed extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         private Failed() {
-            // Nobody reads where it came from, and a stack costs more than the rest of the run.
-            super("fails when it is run first", null, false, false);
+            // A stack trace would cost more than the rest of the run.
+            super("planned failure of the first run", null, false, false);
         }
     }
 
-    /** Runs a command over a connection; in whose transaction is for the caller to say. */
+    /** Runs a command. The caller controls the transaction. */
     void run(Connection connection, byte[] payload, String key) throws SQLException {
         int number = RowNumber.find(payload);
         long now = Measured.nowMicros();
@@ -52,7 +52,7 @@ final class CommandWork {
     }
 
     private static boolean failsFirst(byte[] payload) {
-        // Right behind the number, so that looking for it costs nothing.
+        // The flag directly follows the row number, so only the start of the payload is searched.
         for (int i = 0; i < Math.min(48, payload.length - FAILS_FIRST.length); i++) {
             if (Arrays.equals(payload, i, i + FAILS_FIRST.length, FAILS_FIRST, 0, FAILS_FIRST.length)) {
                 return true;

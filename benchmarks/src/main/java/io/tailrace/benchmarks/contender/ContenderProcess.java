@@ -17,19 +17,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Main class of a contender's JVM. It drains the warm site first, with a pipeline of its own, so that the second one runs in a JVM that
- * has compiled what it needs, from an empty queue. What it has to say it says in lines on standard output; see the constants.
+ * Main class of the JVM in which one contender is measured. A separate pipeline drains the warm-up database first, so
+ * that the measured one starts with compiled code and empty queues. The constants are the lines exchanged with the
+ * harness.
  */
 @Command(name = "contender")
 public final class ContenderProcess implements Callable<Integer> {
 
-    /** The warm-up is over and the pipeline follows the log. */
+    /** Reports that the warm-up is over and the pipeline processes live rows. */
     public static final String FOLLOWING = "following";
 
-    /** Followed by {@link Measured#json()}; of a pipeline that follows, from then on until it was told to stop and had delivered all. */
+    /** Followed by {@link Measured#json()}. In live mode it covers the time from {@link #FOLLOWING} until the stop. */
     public static final String RESULT = "result ";
 
-    /** Sent to a process that follows, with the number of rows that it must have delivered before it ends. */
+    /** Followed by a row count: asks a process in live mode to exit after it has delivered that many rows. */
     public static final String STOP = "stop ";
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
@@ -40,30 +41,30 @@ public final class ContenderProcess implements Callable<Integer> {
     @Option(names = "--postgres-port", required = true)
     private int postgresPort;
 
-    @Option(names = "--postmaster", required = true, description = "process of the PostgreSQL server")
+    @Option(names = "--postmaster", required = true, description = "process id of the PostgreSQL server")
     private long postmaster;
 
     @Option(names = "--kafka", required = true)
     private String kafka = "";
 
-    @Option(names = "--warm-rows", required = true, description = "rows that wait at the warm site")
+    @Option(names = "--warm-rows", required = true, description = "backlog in the warm-up database")
     private long warmRows;
 
-    @Option(names = "--rows", description = "rows that wait at the other site; without it the pipeline follows the log")
+    @Option(names = "--rows", description = "backlog in the measured database; omit it to process live rows")
     private long rows;
 
-    @Option(names = "--arrivals", description = "where a contender that only reads writes down when each row came")
+    @Option(names = "--arrivals", description = "file in which a read-only contender records arrival times")
     private @Nullable Path arrivals;
 
-    @Option(names = "--set", description = "a setting of the contender's own")
+    @Option(names = "--set", description = "overrides a setting of the contender")
     private Map<String, String> settings = new HashMap<>();
 
     private ContenderProcess() {}
 
-    /** Ends with 0, or with 1 and the reason on standard error. */
+    /** Exits with 0, or with 1 after printing the cause to standard error. */
     public static void main(String[] arguments) {
         int status = new CommandLine(new ContenderProcess()).execute(arguments);
-        // Whatever a pipeline left running; a recording is written now.
+        // Ends any leftover threads and writes the flight recording.
         System.exit(status);
     }
 

@@ -17,8 +17,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The limit of a router: one thread that reads the raw topic and writes key, value and headers as they are to another, offsets and rows
- * in one transaction. It decides nothing and remembers nothing.
+ * Copies the raw topic unchanged to another topic, as the upper bound for router throughput. One stateless thread
+ * commits records and offsets in the same transaction.
  */
 final class CopyPipeline extends Pipeline.Threaded {
 

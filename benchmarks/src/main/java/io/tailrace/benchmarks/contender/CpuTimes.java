@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Time on processors up to a moment.
+ * A snapshot of the CPU time used by this JVM and the servers.
  *
- * @param processNanos of the whole JVM, its compilers and collectors included
- * @param nanosByThread of each live Java thread, threads of one name together, and of {@link NativeThreads}
- * @param gcMillis stopped for collections
- * @param nanosByNeighbour of the broker and of PostgreSQL, which share the machine; in steps of 10 ms
+ * @param processNanos the whole JVM, including JIT compilation and garbage collection
+ * @param nanosByThread live Java threads, summed by name, and {@link NativeThreads}
+ * @param gcMillis time spent in garbage collections
+ * @param nanosByNeighbour the broker and PostgreSQL, with a resolution of 10 ms
  */
 record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByNeighbour) {
 
@@ -33,17 +33,17 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
         long gc = ManagementFactory.getGarbageCollectorMXBeans().stream()
                 .mapToLong(GarbageCollectorMXBean::getCollectionTime)
                 .sum();
-        // In brackets, so that no Java thread has that name.
+        // The parentheses avoid a clash with the name of a Java thread.
         NativeThreads.nanos().forEach((kind, nanos) -> byThread.put("(" + kind + ")", nanos));
         return new CpuTimes(process, byThread, gc, neighbours(postmaster));
     }
 
-    /** Microseconds of the process for each of {@code rows}, since {@code before}. */
+    /** Returns the JVM's CPU time per row since {@code before}. */
     double microsPerRow(CpuTimes before, long rows) {
         return micros(processNanos - before.processNanos, rows);
     }
 
-    /** The same by thread; what is below a tenth of a microsecond is left out. */
+    /** Omits threads below 0.1 µs per row. */
     Map<String, Double> microsPerRowByThread(CpuTimes before, long rows) {
         Map<String, Double> result = new TreeMap<>();
         nanosByThread.forEach((thread, nanos) -> {
@@ -55,7 +55,6 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
         return result;
     }
 
-    /** The same by neighbour. */
     Map<String, Double> microsPerRowByNeighbour(CpuTimes before, long rows) {
         Map<String, Double> result = new TreeMap<>();
         nanosByNeighbour.forEach((neighbour, nanos) -> result.put(

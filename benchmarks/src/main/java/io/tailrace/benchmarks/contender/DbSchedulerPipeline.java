@@ -16,8 +16,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * db-scheduler with one-time tasks, which it locks and fetches in batches, as its guide advises for throughput. A handler writes in a
- * transaction of its own; that the task is done is another: the scheduler does not share one.
+ * Runs commands as one-time tasks of db-scheduler, with the lock-and-fetch polling that its guide recommends for
+ * throughput. The handler's effect and the task's completion are separate transactions, because the scheduler does not
+ * share one.
  */
 final class DbSchedulerPipeline implements Pipeline {
 
@@ -31,7 +32,7 @@ final class DbSchedulerPipeline implements Pipeline {
     DbSchedulerPipeline(String jdbcUrl, PeerSettings settings) {
         HikariConfig connections = new HikariConfig();
         connections.setJdbcUrl(jdbcUrl);
-        // One more to fetch with, and some for heartbeats and the like.
+        // Extra connections for polling and heartbeats.
         connections.setMaximumPoolSize(settings.threads() + 4);
         this.pool = new HikariDataSource(connections);
         OneTimeTask<byte[]> reminder = Tasks.oneTime(CommandWork.NAME, byte[].class)

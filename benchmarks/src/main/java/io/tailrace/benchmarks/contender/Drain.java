@@ -4,14 +4,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets a pipeline deliver all that waits in its slot, and measures. The clock starts at the first rows that are delivered, so that
- * connecting and finding the place to begin does not count, and little can have been read ahead by then.
+ * Measures the time, CPU and heap that a pipeline needs to deliver its backlog. Timing starts at the first delivered
+ * rows. That excludes startup, and little has been read ahead by then.
  */
 final class Drain {
 
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Longer than any start or stop of the world; a pipeline that delivers nothing for so long has failed. */
+    /** Longer than any startup or garbage collection pause. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
     private final Pipeline pipeline;
@@ -74,7 +74,7 @@ final class Drain {
                 seen = now;
                 moved = System.nanoTime();
             } else if (System.nanoTime() - moved > PATIENCE_NANOS) {
-                throw new IllegalStateException("stands still at %d of %d rows".formatted(now, rows));
+                throw new IllegalStateException("stalled at %d of %d rows".formatted(now, rows));
             }
             LockSupport.parkNanos(LOOK_NANOS);
         }

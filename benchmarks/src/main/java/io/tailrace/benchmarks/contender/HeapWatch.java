@@ -12,7 +12,7 @@ import javax.management.Notification;
 import javax.management.NotificationEmitter;
 import javax.management.openmbean.CompositeData;
 
-/** How much heap is in use right after collections: what a user must give, whatever the collector chooses to let lie. */
+/** Tracks the peak heap usage after garbage collections, which approximates the heap that a contender needs. */
 final class HeapWatch {
 
     private static final double MIB = 1 << 20;
@@ -23,7 +23,7 @@ final class HeapWatch {
             .collect(Collectors.toSet());
     private final AtomicLong mostBytes = new AtomicLong();
 
-    /** Watches from now on, to the end of the JVM. */
+    /** Registers listeners that stay until the JVM exits. */
     HeapWatch() {
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             ((NotificationEmitter) collector)

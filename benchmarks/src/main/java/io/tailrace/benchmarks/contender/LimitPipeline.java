@@ -20,8 +20,8 @@ import org.postgresql.PGProperty;
 import org.postgresql.replication.PGReplicationStream;
 
 /**
- * The limit: the replication stream as the driver gives it, looked at as far as is needed to count inserts. It confirms nothing to the
- * slot and could not resume.
+ * Reads inserts directly from the driver's replication stream, as the upper bound for capture throughput. It confirms
+ * no position to the slot and cannot resume.
  */
 abstract class LimitPipeline extends Pipeline.Threaded {
 

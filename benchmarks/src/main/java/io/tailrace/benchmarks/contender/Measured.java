@@ -9,16 +9,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 
 /**
- * What a drain took, from the first rows that were delivered to the last; those first ones do not count.
+ * The time, CPU and heap that a contender used between its first and last delivery. The rows of the first delivery are
+ * excluded.
  *
- * @param rows delivered within that time
- * @param seconds that it took
- * @param startSeconds from the start of the pipeline to its first rows
- * @param cpuMicrosPerRow time on processors of the whole JVM
- * @param maxHeapMiB most heap that was in use right after a collection; of heap at the end when there was none
- * @param cpuMicrosPerRowByThread processor time by thread; where it is known, in brackets, that of the JVM's compiler and collector
- * @param gcMillis stopped for collections
- * @param cpuMicrosPerRowByNeighbour what the servers took meanwhile: {@code broker}, {@code postgresql}
+ * @param startSeconds the time from the pipeline's start to its first delivery
+ * @param cpuMicrosPerRow CPU time of the whole JVM
+ * @param maxHeapMiB the peak heap usage after a garbage collection, or the final usage if none ran
+ * @param cpuMicrosPerRowByThread includes {@code (compiler)} and {@code (collector)} where available
+ * @param cpuMicrosPerRowByNeighbour CPU time of {@code broker} and {@code postgresql}
  */
 public record Measured(
         long rows,
@@ -32,16 +30,15 @@ public record Measured(
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Reads {@link #json()}. */
+    /** Parses the result of {@link #json()}. */
     public static Measured of(String json) {
         try {
             return JSON.readValue(json, Measured.class);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("no measurement: " + json, e);
+            throw new IllegalArgumentException("cannot parse the measurement: " + json, e);
         }
     }
 
-    /** As text that {@link #of} reads. */
     public String json() {
         try {
             return JSON.writeValueAsString(this);
@@ -50,7 +47,7 @@ public record Measured(
         }
     }
 
-    /** Processor time of everybody for a row; cores divided by it are the most rows that the machine can do. */
+    /** CPU time per row of the contender and both servers. It bounds the throughput of the machine. */
     @JsonIgnore
     public double allCpuMicrosPerRow() {
         return cpuMicrosPerRow
@@ -59,7 +56,6 @@ public record Measured(
                         .sum();
     }
 
-    /** Rows of a second. */
     @JsonIgnore
     public double rowsPerSecond() {
         return rows / seconds;

@@ -8,20 +8,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Processor time of the threads that the JVM runs for itself, as Linux counts them; elsewhere nothing is known. */
+/** Reads the CPU time of the JVM's compiler and garbage collector threads from {@code /proc}. Works only on Linux. */
 final class NativeThreads {
 
     private static final Path TASKS = Path.of("/proc/self/task");
 
-    /** Of which {@code stat} counts 100 a second, on every Linux that Java runs on. */
+    /** {@code stat} counts 100 ticks per second on every Linux that runs Java. */
     private static final long NANOS_PER_TICK = 10_000_000;
 
-    /** After the name, which stands in brackets: the 12th and 13th, user and system time. */
+    /** The index of the user time among the fields after the thread name. The system time follows it. */
     private static final int USER_TIME = 11;
 
     private NativeThreads() {}
 
-    /** Nanoseconds so far of {@code compiler} and {@code collector}; empty where it is not known. */
+    /** Returns the CPU time of {@code compiler} and {@code collector}; empty if unavailable. */
     static Map<String, Long> nanos() {
         Map<String, Long> nanos = new TreeMap<>();
         if (!Files.isDirectory(TASKS)) {
@@ -32,7 +32,6 @@ final class NativeThreads {
                 add(task, nanos);
             }
         } catch (IOException e) {
-            // Then it is not known.
             return Map.of();
         }
         return nanos;
@@ -49,7 +48,7 @@ final class NativeThreads {
                 nanos.merge(kind, ticks * NANOS_PER_TICK, Long::sum);
             }
         } catch (IOException gone) {
-            // A thread that has ended since the list was made.
+            // The thread ended after it was listed.
         }
     }
 

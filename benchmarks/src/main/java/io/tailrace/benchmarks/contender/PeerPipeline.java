@@ -19,8 +19,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
 /**
- * The peer: Debezium with EventRouter, JSON without schemas, and a plain producer that is waited for at the end of each batch. That is
- * what Debezium Server does with its Kafka sink, without the container around it.
+ * Runs Debezium with EventRouter, as Debezium Server does with its Kafka sink. Writes JSON without schemas, and waits
+ * for the producer after each batch.
  */
 final class PeerPipeline extends Pipeline.Threaded {
 
@@ -34,7 +34,7 @@ final class PeerPipeline extends Pipeline.Threaded {
                         JsonByteArray.class, JsonByteArray.class, JsonByteArray.class))
                 .using(settings(servers, site, own))
                 .using((success, message, error) ->
-                        threads.fail(new IllegalStateException("Debezium has ended: " + message, error)))
+                        threads.fail(new IllegalStateException("Debezium stopped: " + message, error)))
                 .notifying(this::handle)
                 .build();
         this.name = "peer-" + site.database();
@@ -95,7 +95,7 @@ final class PeerPipeline extends Pipeline.Threaded {
         settings.setProperty("snapshot.mode", "no_data");
         settings.setProperty("tombstones.on.delete", "false");
         settings.setProperty("offset.storage", "org.apache.kafka.connect.storage.MemoryOffsetBackingStore");
-        // Room for whatever the reader can produce ahead of the rest.
+        // Large enough that the queue does not throttle the WAL reader.
         settings.setProperty("max.batch.size", "32768");
         settings.setProperty("max.queue.size", "262144");
         settings.setProperty("poll.interval.ms", "10");

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * What can be set of the peers of commands.
+ * Settings of the polling schedulers in the commands benchmark.
  *
- * @param threads that run commands, and so connections: {@code threads}
- * @param poll how often is asked for work when there was none: {@code poll-ms}
+ * @param threads worker threads, each with a connection; key {@code threads}
+ * @param poll the wait after an empty poll; key {@code poll-ms}
  */
 record PeerSettings(int threads, Duration poll) {
 
     private static final String THREADS = "threads";
     private static final String POLL = "poll-ms";
 
-    /** Eight for each core of a small machine; nobody has tuned it. */
+    /** Eight per core on a two-core machine. Not tuned. */
     private static final String USUAL_THREADS = "16";
 
     /** A hundredth of db-scheduler's own default. */
@@ -23,7 +23,7 @@ record PeerSettings(int threads, Duration poll) {
     static PeerSettings of(Map<String, String> settings) {
         for (String key : settings.keySet()) {
             if (!key.equals(THREADS) && !key.equals(POLL)) {
-                throw new IllegalArgumentException("a peer of commands has no setting '" + key + "'");
+                throw new IllegalArgumentException("--peer accepts only threads and poll-ms here, not '" + key + "'");
             }
         }
         return new PeerSettings(

@@ -8,27 +8,27 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** A contender at work: from one slot to where its rows go. Single use. */
+/** A running instance of a benchmarked system, which delivers rows and counts them. Single use. */
 interface Pipeline extends AutoCloseable {
 
-    /** Begins; returns before, at, or after the first row. */
+    /** Starts delivering. May return before or after the first row. */
     void start();
 
     /**
-     * Rows that are safe where they go: acknowledged, and committed if there is a transaction. From any thread.
+     * Counts the rows that are acknowledged, and committed if transactions are used. Thread-safe.
      *
-     * @throws IllegalStateException when it has failed and will deliver no more
+     * @throws IllegalStateException if the pipeline has failed
      */
     long delivered();
 
-    /** Stops, and frees the slot. */
+    /** Stops and releases the slot. */
     @Override
     void close() throws IOException;
 
     /**
-     * The pipeline of a contender on a site.
+     * Creates a contender's pipeline for a database.
      *
-     * @param settings that differ from what is usual: the peer's own, of the configuration for Tailrace
+     * @param settings overrides of the peer's or Tailrace's defaults
      */
     static Pipeline of(
             Contender contender, Servers servers, Site site, Optional<Path> arrivals, Map<String, String> settings) {

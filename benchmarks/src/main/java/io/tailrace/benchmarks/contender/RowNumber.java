@@ -1,15 +1,14 @@
 package io.tailrace.benchmarks.contender;
 
 /**
- * The number of a row, which its payload carries in a form that survives every way of writing JSON down: between two tildes, ten
- * digits. No other part of a row has a tilde.
+ * Finds a row's number in its serialized payload. The number is ten digits between two tildes, which survives any JSON
+ * escaping. No other part of a row contains a tilde.
  */
 public final class RowNumber {
 
     private static final byte MARK = '~';
     private static final int DIGITS = 10;
 
-    /** No row. */
     public static final int NONE = -1;
 
     private RowNumber() {}

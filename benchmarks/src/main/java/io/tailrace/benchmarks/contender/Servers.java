@@ -7,10 +7,8 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Where the servers of a run are, both on this machine.
- *
- * @param postgresPort of the server that holds the contender's tables; superuser {@code postgres}, no password
- * @param bootstrapServers of the broker
+ * The addresses of a benchmark's local PostgreSQL and broker. The database user is {@code postgres}, without a
+ * password.
  */
 record Servers(int postgresPort, String bootstrapServers) {
 

@@ -8,8 +8,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
- * What many write themselves: threads that each take the oldest job that is due and that nobody has, do it, mark it as done and commit;
- * that come again at once while there are some, and after a while when there are none. With one thread jobs are done in their order.
+ * A typical hand-written job queue that polls with {@code FOR UPDATE SKIP LOCKED}. Each thread locks the oldest due
+ * job, runs it, marks it done and commits. It sleeps when no job is due. Jobs run in order only with one thread.
  */
 final class SkipLockedPipeline extends Pipeline.Threaded {
 
@@ -53,7 +53,7 @@ final class SkipLockedPipeline extends Pipeline.Threaded {
         }
     }
 
-    /** False when there was none. */
+    /** Returns false if no job was due. */
     private boolean one(
             Connection connection, PreparedStatement take, PreparedStatement doneWith, PreparedStatement later)
             throws SQLException {
@@ -66,7 +66,7 @@ final class SkipLockedPipeline extends Pipeline.Threaded {
             try {
                 work.run(connection, job.getBytes(3), job.getString(2));
             } catch (CommandWork.Failed failed) {
-                // Nothing was written; the row is still ours.
+                // The handler wrote nothing, and the row is still locked.
                 later.setLong(1, id);
                 later.executeUpdate();
                 connection.commit();

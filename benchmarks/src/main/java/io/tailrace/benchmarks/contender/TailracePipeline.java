@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Parts of Tailrace in one JVM, as {@code tailrace run} has them, with the default configuration and the command line's settings. */
+/** Runs parts of Tailrace in one JVM, as {@code tailrace run} does, with the default configuration and any overrides. */
 final class TailracePipeline implements Pipeline {
 
     private final Path stores = Directories.temporary("tailrace-benchmark-stores-");
@@ -87,7 +87,7 @@ final class TailracePipeline implements Pipeline {
         parts.forEach(Part::start);
     }
 
-    /** An outage that a part waits out is no failure. It counts as time, as it would for a user. */
+    /** A temporary outage does not fail the run. It adds to the measured time. */
     @Override
     public long delivered() {
         for (Part part : parts) {
@@ -111,7 +111,7 @@ final class TailracePipeline implements Pipeline {
 
     private TailraceConfig config() {
         return ConfigReader.read(file.root(), Map.of(), new NoSurroundings()).match(config -> config, problems -> {
-            throw new IllegalStateException("the benchmark's configuration is refused: " + problems);
+            throw new IllegalStateException("invalid benchmark configuration: " + problems);
         });
     }
 
@@ -124,7 +124,7 @@ final class TailracePipeline implements Pipeline {
 
         @Override
         public String file(String path) throws IOException {
-            throw new IOException("there are no files here");
+            throw new IOException("the benchmark configuration cannot refer to files");
         }
     }
 

@@ -1,5 +1,6 @@
 /**
- * The other side of a run: one contender in a JVM of its own, which carries rows from a slot to Kafka and measures what that took.
+ * The code that runs in a benchmark's child JVM: one contender's pipeline, and the measurement of its time, CPU and
+ * heap.
  */
 @NullMarked
 package io.tailrace.benchmarks.contender;

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The servers of a run, and the contenders in front of them: a broker in this JVM, a PostgreSQL for each kind of outbox, started when it
- * is first asked for. Not thread-safe.
+ * Starts the servers and contender JVMs of a benchmark. The broker runs in this JVM. Each kind of outbox gets its own
+ * PostgreSQL on first use. Not thread-safe.
  */
 public final class Arena implements AutoCloseable {
 
@@ -33,25 +33,24 @@ public final class Arena implements AutoCloseable {
     /** Starts the broker. */
     public Arena(RunOptions run) {
         this.run = run;
-        // The data of a topic that was removed leave the disk at once, not in the middle of another's drain.
+        // Remove the files of deleted topics immediately, not during the next measurement.
         this.broker = EmbeddedBroker.builder()
                 .setting("log.segment.delete.delay.ms", "0")
                 .start();
         this.topics = new KafkaTopics(broker.bootstrapServers());
     }
 
-    /** The topics of the run. */
     public KafkaTopics topics() {
         return topics;
     }
 
-    /** The server with the outbox of the kind that a contender reads. */
+    /** Returns the server for a contender's kind of outbox, starting it if needed. */
     public Ground ground(Contender contender) throws SQLException {
         Ground known = grounds.get(contender.outbox());
         if (known != null) {
             return known;
         }
-        System.err.println("starting a PostgreSQL with a table as %s reads it".formatted(contender.text()));
+        System.err.println("starting PostgreSQL for %s".formatted(contender.text()));
         Ground ground = Ground.start(contender.outbox());
         grounds.put(contender.outbox(), ground);
         return ground;
@@ -76,16 +75,15 @@ public final class Arena implements AutoCloseable {
         topics.reset(keptTopics, contender.wantedTopics(Site.WARM, Site.BENCH));
     }
 
-    /** A file that lives as long as this. */
+    /** Returns the path of a temporary file, which {@link #close} deletes. */
     public Path file(String name) {
         return work.resolve(name);
     }
 
     /**
-     * Starts a contender.
+     * Starts a contender's JVM.
      *
-     * @param recording name of its flight recording, if recordings are wanted
-     * @param more arguments
+     * @param recording the name of its flight recording, used with {@code --jfr}
      */
     ContenderJvm start(Contender contender, Optional<String> recording, List<String> more)
             throws IOException, SQLException {

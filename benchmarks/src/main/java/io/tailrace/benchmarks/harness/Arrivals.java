@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** When each row was seen for the first time, in microseconds since the epoch. */
+/** Records when each row first arrived, in microseconds since the epoch. */
 final class Arrivals {
 
     private final AtomicLongArray micros;
@@ -21,7 +21,6 @@ final class Arrivals {
         this.micros = new AtomicLongArray(mostRows);
     }
 
-    /** How many rows were seen. */
     int seen() {
         return seen.get();
     }
@@ -36,7 +35,7 @@ final class Arrivals {
         }
     }
 
-    /** What a contender that only reads wrote down: pairs of row and moment. */
+    /** Loads the pairs of row number and time that a read-only contender wrote. */
     void load(Path file) throws IOException {
         ByteBuffer pairs = ByteBuffer.wrap(Files.readAllBytes(file));
         while (pairs.remaining() >= 2 * Long.BYTES) {

@@ -5,8 +5,8 @@ import io.tailrace.benchmarks.contender.Site;
 import java.util.List;
 
 /**
- * Commands as each contender keeps them, all with the same payload; and what handlers write. In every statement {@code n} is the
- * command's number.
+ * Builds the SQL that creates each contender's command table and inserts commands with identical payloads. In every
+ * statement, {@code n} is the command's number.
  */
 final class CommandSql {
 
@@ -14,11 +14,11 @@ final class CommandSql {
 
     private static final String COMMANDS = Site.tables().qualified(Site.tables().internalCommand());
 
-    /** What a trial empties. */
+    /** The tables that are truncated before a trial. */
     static final List<String> NAMES =
             List.of(COMMANDS, Site.tables().qualified(Site.tables().outbox()), "scheduled_tasks", "job", "effect");
 
-    /** The first two as their peers' guides have them: db-scheduler's with its indexes. */
+    /** The peers' tables, as their guides recommend them, and the effect table. */
     static final String TABLES = """
             CREATE TABLE scheduled_tasks (
                 task_name            text NOT NULL,
@@ -56,31 +56,25 @@ final class CommandSql {
 
     private CommandSql() {}
 
-    /**
-     * Which keys commands have, and which of them fail when they are run first; expressions over {@code n}.
-     *
-     * @param key of the command
-     * @param fails whether it fails
-     */
+    /** SQL expressions over {@code n} for a command's key, and for whether its first run fails. */
     record Kind(String key, String fails) {
 
-        /** Of so many keys, and none fails. */
+        /** Commands that are spread over this many keys and never fail. */
         static Kind ofKeys(int keys) {
             return new Kind("'order-' || n %% %d".formatted(keys).replace("%%", "%"), "false");
         }
 
-        /** All have one key. */
+        /** Commands that share one key and never fail. */
         static Kind hot() {
             return new Kind("'hot'", "false");
         }
 
-        /** The same, of which these fail. */
         Kind failing(String which) {
             return new Kind(key, which);
         }
     }
 
-    /** Writes the commands whose numbers a query gives as {@code n}, all due now. */
+    /** Returns an INSERT of one immediately due command for each {@code n} in {@code numbers}. */
     static String write(Contender contender, String numbers, Kind kind) {
         String payload =
                 "replace(%s, '~\",\"customer', CASE WHEN %s THEN '~\",\"failsFirst\":true,\"customer' ELSE '~\",\"customer' END)"
@@ -102,7 +96,7 @@ final class CommandSql {
         };
     }
 
-    /** Writes commands {@code from} to {@code to} - 1, so many to a transaction, within the server. */
+    /** Returns a server-side loop that inserts commands {@code from} to {@code to} - 1. */
     static String fill(Contender contender, int from, int to, int perTransaction, Kind kind) {
         String numbers = "generate_series(number, least(number + %d, %d)) n".formatted(perTransaction - 1, to - 1);
         return RowSql.inTransactions(from, to, perTransaction, write(contender, numbers, kind));

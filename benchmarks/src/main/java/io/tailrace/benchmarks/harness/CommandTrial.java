@@ -12,16 +12,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How fast and how soon a contender that is up runs commands: from the insert on, whatever lies between it and the handler. The effects are
- * counted after each trial: one that is missing never ends it, one that is there twice is told of.
+ * Measures a running contender's command throughput or latency, from insert to handler. A missing effect fails the
+ * trial after a timeout; duplicates are reported.
  *
- * @param arena whose servers are used
- * @param warmRows that each runs before
- * @param recording the name of the flight recording, if recordings are wanted
+ * @param warmRows the number of warm-up commands
+ * @param recording the name of the flight recording, used with {@code --jfr}
  */
 public record CommandTrial(Arena arena, int warmRows, Contender contender, String recording) {
 
-    /** Shows that the contender is up; none of them counts. */
+    /** Unmeasured commands that confirm that the contender is running. */
     private static final int PRIMER = 100;
 
     private static final int BURST = 1_000;
@@ -30,29 +29,28 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
     private static final int WARM_KEYS = 1_000;
 
     /**
-     * What came out.
+     * The result of a trial.
      *
-     * @param perSecond commands of a second; of a latency those that were written
-     * @param latency from commit to the first start, where that was measured
-     * @param measured of the contender, from before the first command to after the last
-     * @param outOfOrder commands that came after a later one of their key
-     * @param doubled effects beyond the one that each command is to have
+     * @param perSecond commands run per second; in the latency trial, commands written per second
+     * @param latency from commit to first start; present only in the latency trial
+     * @param measured the contender's resource usage during the whole trial
+     * @param outOfOrder commands that ran after a later one of their key
+     * @param doubled duplicate effects
      */
     public record Outcome(double perSecond, Optional<Latency> latency, Measured measured, int outOfOrder, int doubled) {
 
-        /** For people who wait. */
         public String line() {
             return "%.0f/s%s%s%s"
                             .formatted(
                                     perSecond,
                                     latency.map(found -> ", " + found.line()).orElse(""),
                                     outOfOrder == 0 ? "" : ", %d out of order".formatted(outOfOrder),
-                                    doubled == 0 ? "" : ", %d twice".formatted(doubled))
+                                    doubled == 0 ? "" : ", %d duplicated".formatted(doubled))
                     + ", " + DrainTrial.line(measured);
         }
     }
 
-    /** What a trial found, apart from what its contender took. */
+    /** A trial's result without the contender's resource usage. */
     private record Found(double perSecond, Optional<Latency> latency, int commands, int outOfOrder) {}
 
     @FunctionalInterface
@@ -60,12 +58,12 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
         Found run(Sql sql, Effects effects) throws SQLException;
     }
 
-    /** A burst over many keys: from the first insert to the last effect. */
+    /** Times a burst over many keys, from the first insert to the last effect. */
     public Outcome drain(int commands, int keys) throws Exception {
         return run(List.of(), (sql, effects) -> burst(sql, effects, commands, Kind.ofKeys(keys)));
     }
 
-    /** A burst of one key. A peer keeps its order only with one thread, and gets one. */
+    /** Times a burst with one key. Peers get one thread, because they keep order only then. */
     public Outcome hotKey(int commands) throws Exception {
         return run(
                 contender.isTailrace() ? List.of() : List.of("--set=threads=1"),
@@ -73,18 +71,18 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
     }
 
     /**
-     * One key whose head fails and waits while the others queue up behind it, and while more arrive: from the head's success to the effect of
-     * the last that was behind it.
+     * Times how fast a blocked key catches up, from its failed head's successful retry to the last effect of the
+     * backlog.
      *
-     * @param behind rows behind the head
-     * @param arriving rows of that key that come each second all the while
+     * @param behind the size of the backlog
+     * @param arriving commands added to the key per second throughout
      */
     public Outcome behind(int behind, int arriving) throws Exception {
         return run(List.of(), (sql, effects) -> {
             sql.execute(
                     CommandSql.fill(contender, BURST, BURST + 1, 1, Kind.hot().failing("true")));
             sql.execute(CommandSql.fill(contender, BURST + 1, BURST + 1 + behind, PER_TRANSACTION, Kind.hot()));
-            // As long as is waited for, and some more: what is late is written at once.
+            // Size the writer for more than the timeout, because it catches up on late rows.
             PacedWriter writer = writer(sql, arriving, 2 * Effects.PATIENCE_SECONDS, Kind.hot());
             writer.start();
             int more;
@@ -105,9 +103,10 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
     }
 
     /**
-     * Commands that are committed one by one at a steady rate, each of a key of its own, one in a hundred of which fails when it is run first.
+     * Measures the latency of commands that are committed singly at a steady rate, each with its own key. One in a
+     * hundred fails its first run.
      *
-     * @param leadInSeconds at the same rate before what is measured: what a server has compiled after days, these JVMs have not yet
+     * @param leadInSeconds unmeasured time at the same rate, to warm up the JIT compiler
      */
     public Outcome latency(int perSecond, int leadInSeconds, int seconds) throws Exception {
         return run(List.of(), (sql, effects) -> {

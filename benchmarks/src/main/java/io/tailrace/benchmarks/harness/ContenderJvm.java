@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A running {@link ContenderProcess}. */
+/** Starts a {@link ContenderProcess} in a child JVM and reads its reports. */
 final class ContenderJvm extends JavaProcess {
 
     /** A contender that stalls ends by itself, so this limit is never the first to apply. */
@@ -28,7 +28,7 @@ final class ContenderJvm extends JavaProcess {
         Measured measured = Measured.of(await(ContenderProcess.RESULT));
         int status = awaitExit(EXIT_TIMEOUT);
         if (status != 0) {
-            throw failure("ended with " + status);
+            throw failure("exited with code " + status);
         }
         return measured;
     }

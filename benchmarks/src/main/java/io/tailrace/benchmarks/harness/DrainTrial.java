@@ -10,18 +10,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * How fast a contender delivers what waits for it. What it delivered is read to its end: a row that is missing, or one that came twice
- * from a contender that promises once, fails the run.
+ * Measures how fast a contender delivers a backlog, then verifies its output topic. A missing row fails the run, as
+ * does a duplicate from an exactly-once contender.
  *
- * @param arena whose servers are used
- * @param rows that wait
+ * @param rows the size of the backlog
  */
 public record DrainTrial(Arena arena, int rows) {
 
     /**
-     * Measures one contender, whose slots, topics and rows are ready.
+     * Measures a contender whose slots, topics and rows are prepared.
      *
-     * @param recording name of its flight recording, if recordings are wanted
+     * @param recording the name of the flight recording, used with {@code --jfr}
      */
     public Measured of(Contender contender, String recording) throws IOException, SQLException {
         Measured measured;
@@ -30,8 +29,8 @@ public record DrainTrial(Arena arena, int rows) {
             measured = jvm.result();
         }
         if (measured.rows() < rows / 2) {
-            throw new IllegalStateException(
-                    "%s delivered most of %d rows at once: too few to measure".formatted(contender.text(), rows));
+            throw new IllegalStateException("%s delivered most of the %d rows in its first batch; increase --rows"
+                    .formatted(contender.text(), rows));
         }
         Optional<String> topic = contender.topic(Site.BENCH);
         if (topic.isPresent()) {
@@ -47,12 +46,11 @@ public record DrainTrial(Arena arena, int rows) {
         }
     }
 
-    /** For people who wait. */
     public static String line(Measured measured) {
         String neighbours = measured.cpuMicrosPerRowByNeighbour().entrySet().stream()
                 .map(one -> "%s %.1f".formatted(one.getKey(), one.getValue()))
                 .collect(Collectors.joining(", "));
-        return "%.0f rows/s, %.1f µs of CPU a row (%s), %.0f MiB"
+        return "%.0f rows/s, %.1f µs CPU per row (%s), %.0f MiB"
                 .formatted(measured.rowsPerSecond(), measured.cpuMicrosPerRow(), neighbours, measured.maxHeapMiB());
     }
 }

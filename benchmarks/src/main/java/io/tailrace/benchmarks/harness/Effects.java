@@ -22,7 +22,8 @@ record Effects(Connection connection) implements AutoCloseable {
                 200,
                 () -> number("SELECT last_value FROM effect_seq_seq") >= wanted && number(count) >= wanted);
         if (!done) {
-            throw new IllegalStateException("%d commands of %d have run".formatted(number(count), wanted));
+            throw new IllegalStateException(
+                    "only %d of %d commands ran before the timeout".formatted(number(count), wanted));
         }
     }
 

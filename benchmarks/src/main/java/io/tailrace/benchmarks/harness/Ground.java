@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 
 /**
- * A PostgreSQL server with the outbox of one kind, once to get warm with and once to be measured with. Each kind has a server of its
- * own: no contender's server reads another's rows out of the log only to throw them away.
+ * A PostgreSQL server with a warm-up database and a measured database for one kind of outbox. Each kind has its own
+ * server, so that no contender decodes another's rows.
  */
 public final class Ground implements AutoCloseable {
 
@@ -25,7 +25,7 @@ public final class Ground implements AutoCloseable {
         this.bench = site(Site.BENCH, outbox);
     }
 
-    /** Starts the server: durable, and with nothing that would set in by itself in the middle of a drain. */
+    /** Starts a durable server on which no autovacuum or checkpoint interrupts a measurement. */
     static Ground start(Outbox outbox) throws SQLException {
         Ground ground = new Ground(
                 EmbeddedPostgres.builder()
@@ -53,17 +53,15 @@ public final class Ground implements AutoCloseable {
         return server.port();
     }
 
-    /** Where contenders get warm. */
     SiteTables warm() {
         return warm;
     }
 
-    /** Where is measured. */
     SiteTables bench() {
         return bench;
     }
 
-    /** Writes what drains will carry. */
+    /** Writes the backlog of both databases. */
     public void fill(int warmRows, int rows, Shape shape) throws SQLException {
         warm.fill(warmRows, shape);
         bench.fill(rows, shape);
@@ -76,7 +74,6 @@ public final class Ground implements AutoCloseable {
         bench.makeSlot();
     }
 
-    /** As the server itself says. */
     public String version() throws SQLException {
         return bench.sql().texts("SHOW server_version").get(0);
     }

@@ -18,10 +18,10 @@ import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 
-/** The topics of a run: made anew for each contender, and read to see what it delivered. */
+/** Recreates the topics for each contender and counts the rows that it delivered. */
 public final class KafkaTopics implements AutoCloseable {
 
-    /** As many as Tailrace makes by default. */
+    /** Tailrace's default. */
     private static final int PARTITIONS = 12;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -34,15 +34,15 @@ public final class KafkaTopics implements AutoCloseable {
         this.admin = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers));
     }
 
-    /** What was delivered of rows 0 to {@code wanted} - 1, and how often more than once. */
+    /** The numbers of distinct rows and of duplicates in a topic. */
     public record Delivery(int distinct, int repeated) {}
 
-    /** Removes all topics but those to keep, and every group that read them; then makes others. */
+    /** Deletes all consumer groups and all topics except {@code kept}, then creates {@code topics}. */
     public void reset(Set<String> kept, List<String> topics) throws Exception {
         removeGroups();
         admin.deleteTopics(others(kept)).all().get();
         if (!Wait.until(PATIENCE, 50, () -> others(kept).isEmpty())) {
-            throw new IllegalStateException("topics do not go away: " + others(kept));
+            throw new IllegalStateException("timed out deleting topics: " + others(kept));
         }
         admin.createTopics(topics.stream()
                         .map(topic -> new NewTopic(topic, PARTITIONS, (short) 1))
@@ -51,7 +51,7 @@ public final class KafkaTopics implements AutoCloseable {
                 .get();
     }
 
-    /** Reads a topic from its beginning to its end, as of now, committed records only. */
+    /** Counts a topic's committed records, which must be rows 0 to {@code wanted} - 1. */
     public Delivery read(String topic, int wanted) {
         BitSet seen = new BitSet(wanted);
         AtomicInteger records = new AtomicInteger();
@@ -59,7 +59,8 @@ public final class KafkaTopics implements AutoCloseable {
             scan.readToEnd(PATIENCE, row -> {
                 int number = RowNumber.find(row.value());
                 if (number < 0 || number >= wanted) {
-                    throw new IllegalStateException("%s has a record that is no row of this run".formatted(topic));
+                    throw new IllegalStateException(
+                            "%s contains a record that this run did not write".formatted(topic));
                 }
                 seen.set(number);
                 records.incrementAndGet();
@@ -72,7 +73,7 @@ public final class KafkaTopics implements AutoCloseable {
         return new TopicScan(bootstrapServers, List.of(topic));
     }
 
-    /** Static members are members until their session is over, whether or not their JVM has ended. */
+    /** Removes members explicitly, because static members outlive their JVM until the session expires. */
     private void removeGroups() throws InterruptedException, ExecutionException {
         List<String> groups = admin.listGroups().all().get().stream()
                 .map(GroupListing::groupId)

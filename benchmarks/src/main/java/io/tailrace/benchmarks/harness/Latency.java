@@ -3,22 +3,14 @@ package io.tailrace.benchmarks.harness;
 import io.tailrace.embedded.harness.Statistics;
 import java.util.function.IntToLongFunction;
 
-/**
- * How long rows took until a reader had them.
- *
- * @param p50Millis half the rows were not later
- * @param p99Millis 99 of a hundred were not later
- * @param maxMillis none was later
- * @param rows that were measured
- * @param rowsPerSecond at which they came
- */
+/** The latency percentiles of one trial, with the number and rate of the measured rows. */
 public record Latency(double p50Millis, double p99Millis, double maxMillis, int rows, double rowsPerSecond) {
 
     /**
-     * Of the rows from {@code from} to {@code to} - 1.
+     * Computes the percentiles of rows {@code from} to {@code to} - 1.
      *
-     * @param since the moment from which a row counts, in microseconds since the epoch
-     * @throws IllegalStateException when one of them never came
+     * @param since each row's start time, in microseconds since the epoch
+     * @throws IllegalStateException if a row never arrived
      */
     static Latency of(IntToLongFunction since, Arrivals arrivals, int from, int to) {
         long[] micros = new long[to - from];
@@ -26,12 +18,12 @@ public record Latency(double p50Millis, double p99Millis, double maxMillis, int 
         long last = Long.MIN_VALUE;
         for (int row = from; row < to; row++) {
             if (arrivals.micros(row) == 0) {
-                throw new IllegalStateException("row %d was committed and never came".formatted(row));
+                throw new IllegalStateException("row %d was committed but never arrived".formatted(row));
             }
             long began = since.applyAsLong(row);
             first = Math.min(first, began);
             last = Math.max(last, began);
-            // It may be read before the writer hears that it is committed.
+            // A row may arrive before the writer's commit call returns.
             micros[row - from] = Math.max(0, arrivals.micros(row) - began);
         }
         return new Latency(
@@ -42,9 +34,8 @@ public record Latency(double p50Millis, double p99Millis, double maxMillis, int 
                 (to - from) / (Math.max(1, last - first) / 1e6));
     }
 
-    /** For people who wait. */
     public String line() {
-        return "p50 %.1f ms, p99 %.1f ms, at most %.1f ms at %.0f rows/s"
+        return "p50 %.1f ms, p99 %.1f ms, max %.1f ms at %.0f rows/s"
                 .formatted(p50Millis, p99Millis, maxMillis, rowsPerSecond);
     }
 }

@@ -35,7 +35,8 @@ public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seco
 
         void await(int rows) {
             if (topic.isPresent() && !Wait.until(TIMEOUT, 10, () -> arrivals.seen() >= rows)) {
-                throw new IllegalStateException("%d rows of %d came".formatted(arrivals.seen(), rows));
+                throw new IllegalStateException(
+                        "only %d of %d rows arrived before the timeout".formatted(arrivals.seen(), rows));
             }
         }
     }
@@ -97,10 +98,10 @@ public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seco
         IntToLongFunction since = row -> {
             long due = first + row * step;
             if (writer.commitMicros(row) > due) {
-                throw new IllegalStateException("row %d was committed after its instant".formatted(row));
+                throw new IllegalStateException("row %d was committed after its due time".formatted(row));
             }
             if (arrivals.micros(row) < due) {
-                throw new IllegalStateException("row %d came before its instant".formatted(row));
+                throw new IllegalStateException("row %d arrived before its due time".formatted(row));
             }
             return due;
         };

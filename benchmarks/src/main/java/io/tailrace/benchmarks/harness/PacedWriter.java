@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * An application that commits rows at a steady rate over several connections, and remembers when each was committed: the moment at
- * which the commit returned. A transaction that is late is made at once, and none is left out.
+ * Commits rows at a steady rate over several connections, and records when each commit returned. Transactions that fall
+ * behind schedule run immediately; none is skipped.
  */
 final class PacedWriter {
 
@@ -27,12 +27,7 @@ final class PacedWriter {
     private final Threads threads = new Threads();
     private final long began = System.nanoTime();
 
-    /**
-     * A writer that has not begun.
-     *
-     * @param write statement of the rows from its first parameter to its second
-     * @param mostRows that it will ever write
-     */
+    /** @param write an INSERT whose two parameters are the first and last row number */
     PacedWriter(Sql sql, String write, Shape shape, int rowsPerSecond, int mostRows) {
         this.sql = sql;
         this.write = write;
@@ -47,7 +42,7 @@ final class PacedWriter {
         }
     }
 
-    /** Rows up to this number are committed or about to be. */
+    /** Returns the next row number. Lower rows are committed or about to be. */
     int next() {
         return Math.toIntExact(nextTransaction.get() * rowsPerTransaction);
     }
@@ -57,7 +52,7 @@ final class PacedWriter {
         return commitMicros.get(row);
     }
 
-    /** Ends what is under way and begins nothing more; returns how many rows there are. */
+    /** Finishes the current transactions and returns the number of rows written. */
     int stop() {
         threads.close();
         threads.requireHealthy();

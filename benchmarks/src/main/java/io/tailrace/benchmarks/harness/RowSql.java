@@ -5,8 +5,9 @@ import io.tailrace.benchmarks.contender.Site;
 import java.util.List;
 
 /**
- * The rows: an order placed, its payload some 400 bytes of JSON with the row's number in it, one of 10,000 keys, and where it came from.
- * Both tables hold the same, each in its own way. In every statement {@code n} is the row's number.
+ * Builds the SQL that writes the benchmark's events: about 400 bytes of JSON, one of 10,000 keys, and origin fields.
+ * All outboxes get the same data; Tailrace captures 14 columns and EventRouter 12. In every statement, {@code n} is the
+ * row's number.
  */
 final class RowSql {
 
@@ -31,7 +32,7 @@ final class RowSql {
 
     private static final String EVENT_ROUTER_NAME = "outboxevent";
 
-    /** The columns that EventRouter looks for, with the primary key that its guide gives them, and the same origin. */
+    /** The columns and primary key from EventRouter's guide, plus the origin columns. */
     static final String EVENT_ROUTER_TABLE = """
             CREATE TABLE outboxevent (
                 id             uuid NOT NULL PRIMARY KEY,
@@ -48,12 +49,12 @@ final class RowSql {
                 traceparent    text
             )""";
 
-    /** The rows from the first parameter of a statement to its second. */
+    /** Generates the row numbers between a statement's two parameters, inclusive. */
     static final String NUMBERED = "generate_series(?::bigint, ?::bigint) n";
 
     private RowSql() {}
 
-    /** Where rows are kept; nowhere when they are messages. */
+    /** Returns the tables of an outbox; none for WAL messages. */
     static List<String> tables(Outbox outbox) {
         return switch (outbox) {
             case TAILRACE -> List.of(events(), commands());
@@ -63,7 +64,10 @@ final class RowSql {
         };
     }
 
-    /** Writes the rows whose numbers a query gives as {@code n}; a query of one row if they are messages. */
+    /**
+     * Returns a statement that writes one event for each {@code n} in {@code numbers}. For WAL messages it is a
+     * single-row query.
+     */
     static String write(Outbox outbox, String numbers) {
         if (outbox == Outbox.TAILRACE_MESSAGES) {
             return "SELECT count(tailrace.emit(%s, %s, (%s)::json, NULL, NULL, NULL, NULL, %s)) FROM %s"
@@ -80,7 +84,7 @@ final class RowSql {
         return "INSERT INTO " + into + KEY + ", (" + PAYLOAD + ")::json, " + ORIGIN + " FROM " + numbers;
     }
 
-    /** Writes commands, each due {@code step} after the one before; instants in microseconds since the epoch. */
+    /** Returns an INSERT of commands that are due {@code step} microseconds apart, from epoch microsecond {@code first}. */
     static String schedule(String numbers, long first, long step) {
         return "INSERT INTO " + commands() + " (command_name, ordering_key, payload, run_at, " + ORIGIN_COLUMNS
                 + ") SELECT 'send-reminder', " + KEY + ", (" + PAYLOAD + ")::json, timestamptz 'epoch' + (" + first
@@ -95,7 +99,7 @@ final class RowSql {
         return Site.tables().qualified(Site.tables().internalCommand());
     }
 
-    /** Inserts rows 0 to {@code rows} - 1, so many to a transaction, within the server. */
+    /** Returns a server-side loop that inserts rows 0 to {@code rows} - 1. */
     static String fill(Outbox outbox, int rows, int rowsPerTransaction) {
         String write = write(outbox, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
         return inTransactions(0, rows, rowsPerTransaction, write.replaceFirst("^SELECT", "PERFORM"));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of every benchmark. */
+/** The command-line options that all benchmarks share. */
 public final class RunOptions {
 
     private enum Format {
@@ -23,13 +23,13 @@ public final class RunOptions {
         JSON
     }
 
-    @Option(names = "--warm-up", description = "Rows that each drains before, from another database.")
+    @Option(names = "--warm-up", description = "Rows that each contender first drains from a warm-up database.")
     private @Nullable Integer warmUp;
 
-    @Option(names = "--runs", defaultValue = "3", description = "Times that each is measured; medians are reported.")
+    @Option(names = "--runs", defaultValue = "3", description = "Measurements per contender; medians are reported.")
     private int runs;
 
-    @Option(names = "--contenders", split = ",", description = "Only these, separated by commas.")
+    @Option(names = "--contenders", split = ",", description = "Contenders to measure, separated by commas.")
     private @Nullable List<String> contenders;
 
     @Option(names = "--heap", defaultValue = "512m", description = "Heap of each contender's JVM, as in -Xmx.")
@@ -38,24 +38,26 @@ public final class RunOptions {
     @Option(
             names = "--java",
             paramLabel = "OPTION",
-            description = "A further option of each contender's JVM to try, such as --java=-XX:+UseSerialGC.")
+            description = "An extra option for each contender's JVM, such as --java=-XX:+UseSerialGC.")
     private List<String> java = new ArrayList<>();
 
     @Option(
             names = "--tailrace",
             paramLabel = "KEY=VALUE",
-            description = "A setting of Tailrace to try, such as router.commit-interval=10ms; shown in the report.")
+            description = "Overrides a Tailrace setting, such as router.commit-interval=10ms. Shown in the report.")
     private Map<String, String> tailrace = new LinkedHashMap<>();
 
     @Option(
             names = "--peer",
             paramLabel = "KEY=VALUE",
             description =
-                    "A setting of the peer to try: of its Debezium, such as max.queue.size=16384; threads or poll-ms of those that run"
-                            + " commands. Shown in the report.")
+                    "Overrides a peer's setting: a Debezium property such as max.queue.size=16384, or a scheduler's threads "
+                            + "or poll-ms. Shown in the report.")
     private Map<String, String> peer = new LinkedHashMap<>();
 
-    @Option(names = "--jfr", description = "A directory that takes a flight recording of each contender.")
+    @Option(
+            names = "--jfr",
+            description = "Directory for flight recordings. Recorded runs are not comparable with others.")
     private @Nullable Path recordings;
 
     @Option(
@@ -80,7 +82,7 @@ public final class RunOptions {
             require(false, String.valueOf(unknown.getMessage()));
         }
         warmRows = warmUp == null ? defaultWarmUp : warmUp;
-        require(!chosen.isEmpty(), "--contenders must name one");
+        require(!chosen.isEmpty(), "--contenders must not be empty");
         requireRange("--warm-up", warmRows, 1000, 10_000_000);
         requireRange("--runs", runs, 1, 100);
     }
@@ -97,13 +99,13 @@ public final class RunOptions {
     }
 
     public void requireAmong(List<Contender> allowed) {
-        require(allowed.containsAll(chosen), "--contenders must be of " + Contender.texts(allowed));
+        require(allowed.containsAll(chosen), "--contenders must be among " + Contender.texts(allowed));
     }
 
     public void requireRows(int rows, Shape shape) {
         requireRange("--rows", rows, 1000, 10_000_000);
         int each = shape.rowsPerTransaction();
-        require(rows % each == 0 && warmRows % each == 0, "--rows and --warm-up must be whole hundreds");
+        require(rows % each == 0 && warmRows % each == 0, "--rows and --warm-up must be multiples of 100");
     }
 
     public String benchmark() {

@@ -2,11 +2,11 @@ package io.tailrace.benchmarks.harness;
 
 import java.util.Locale;
 
-/** How rows are spread over transactions. */
+/** The number of rows per transaction in a benchmark. */
 public enum Shape {
-    /** One row in each: what a service writes. */
+    /** Typical of a service. */
     ONE(1),
-    /** A hundred in each: what a batch writes. */
+    /** Typical of a batch job. */
     HUNDRED(100);
 
     private final int rowsPerTransaction;
@@ -16,12 +16,11 @@ public enum Shape {
         this.rowsPerTransaction = rowsPerTransaction;
     }
 
-    /** As in reports and on the command line. */
+    /** The name in reports and on the command line. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Rows of a transaction. */
     public int rowsPerTransaction() {
         return rowsPerTransaction;
     }

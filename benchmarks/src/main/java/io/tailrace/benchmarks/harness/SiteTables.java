@@ -9,8 +9,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * One database of a server: its outbox, the place in the log at which a drain begins, and the slot that a drain uses up. The place is
- * held by a slot that nobody reads; every contender gets a copy of it, so all begin at the same byte of the same log.
+ * Prepares the tables and replication slots of one benchmark database. An unread template slot keeps the start
+ * position. Each contender gets a copy of it, so all read exactly the same WAL.
  */
 record SiteTables(Site site, Outbox outbox, Sql sql) {
 
@@ -70,7 +70,7 @@ record SiteTables(Site site, Outbox outbox, Sql sql) {
     }
 
     private void dropSlot(String slot) throws SQLException {
-        // Its reader may be a JVM that was ended a moment ago.
+        // The slot may still be active for a JVM that has just exited.
         sql.execute("""
                 DO $drop$
                 BEGIN

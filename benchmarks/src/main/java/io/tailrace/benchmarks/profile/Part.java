@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A piece of work that a row costs. What a method does counts for the innermost part that it was called for, unless the part is one
- * that {@link #keepsAll}: then all that it calls is its own, however deep.
+ * The categories to which a CPU profile attributes stack samples. The innermost matching frame decides, unless any
+ * frame matches a category with {@link #keepsAll}.
  */
 enum Part {
     METRICS(
@@ -64,15 +64,14 @@ enum Part {
         this.prefixes = List.of(prefixes);
     }
 
-    /** For people. */
     String text() {
         return text;
     }
 
     /**
-     * Whose work a stack does.
+     * Classifies a stack sample.
      *
-     * @param frames {@code class.method}, the innermost first
+     * @param frames {@code class.method} names, innermost first
      */
     static Part of(List<String> frames) {
         for (Part part : values()) {

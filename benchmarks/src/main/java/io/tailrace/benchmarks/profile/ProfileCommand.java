@@ -19,11 +19,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code run profile}. */
+/** Prints the CPU time per row by thread and category, from a flight recording ({@code run profile}). */
 @Command(
         name = "profile",
-        description =
-                "Reads a flight recording of a drain (capture --jfr) and shows which work the processor time of a row went to.",
+        description = "Breaks down the CPU time per row in a flight recording made with capture --jfr.",
         mixinStandardHelpOptions = true)
 public final class ProfileCommand implements Callable<Integer> {
 
@@ -32,17 +31,18 @@ public final class ProfileCommand implements Callable<Integer> {
     @Parameters(paramLabel = "RECORDING")
     private @Nullable Path recording;
 
-    /** For the command line. */
+    /** Called by picocli. */
     public ProfileCommand() {}
 
     @Override
     public Integer call() throws IOException {
         List<RecordedEvent> events = RecordingFile.readAllEvents(java.util.Objects.requireNonNull(recording));
-        // The first one marks the warm-up.
+        // Take the last event, because the first one marks the warm-up.
         RecordedEvent drain = events.stream()
                 .filter(event -> event.getEventType().getName().equals(DrainEvent.NAME))
                 .max(Comparator.comparing(RecordedEvent::getStartTime))
-                .orElseThrow(() -> new IllegalArgumentException(recording + " is no recording of a drain"));
+                .orElseThrow(() ->
+                        new IllegalArgumentException(recording + " contains no drain; record one with capture --jfr"));
         Measured measured = Measured.of(drain.getString(DrainEvent.MEASURED));
         System.out.print(table(measured, samples(events, drain.getStartTime(), drain.getEndTime())));
         return 0;
@@ -70,10 +70,10 @@ public final class ProfileCommand implements Callable<Integer> {
         return frame.getMethod().getType().getName() + "." + frame.getMethod().getName();
     }
 
-    /** Threads by what they took; each thread's microseconds are spread over its parts as its samples are. */
+    /** Lists threads by CPU time, and splits each thread's time among categories in proportion to its samples. */
     private static String table(Measured measured, Map<String, Map<Part, Integer>> samples) {
         StringBuilder text = new StringBuilder(line(
-                "%.0f rows/s, %.1f µs of processor time a row (while it was recorded)",
+                "%.0f rows/s, %.1f µs CPU per row (while recording)",
                 measured.rowsPerSecond(), measured.cpuMicrosPerRow()));
         double threads = measured.cpuMicrosPerRowByThread().values().stream()
                 .mapToDouble(Double::doubleValue)
@@ -93,7 +93,7 @@ public final class ProfileCommand implements Callable<Integer> {
                                     100.0 * part.getValue() / all,
                                     part.getKey().text())));
                 });
-        text.append(line("%6.1f µs  what no thread accounts for", measured.cpuMicrosPerRow() - threads));
+        text.append(line("%6.1f µs  not attributed to a thread", measured.cpuMicrosPerRow() - threads));
         return text.toString();
     }
 

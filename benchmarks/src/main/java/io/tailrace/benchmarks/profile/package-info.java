@@ -1,4 +1,4 @@
-/** {@code run profile}: where the processor time of a drain went, out of its flight recording. */
+/** Breaks down a benchmark's CPU time from its flight recording ({@code run profile}). */
 @NullMarked
 package io.tailrace.benchmarks.profile;
 

@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 class RowNumberTest {
 
     @Test
-    void isFoundHoweverTheJsonIsWrittenDown() {
+    void findsNumberInAnyEncoding() {
         assertThat(find("{\"number\":\"~0000012345~\",\"customer\":\"c\"}")).isEqualTo(12_345);
         assertThat(find("\"{\\\"number\\\":\\\"~0000012345~\\\"}\"")).isEqualTo(12_345);
         assertThat(find("I\0\0@\0N\0\16t~0000000000~")).isEqualTo(0);
     }
 
     @Test
-    void isNoneWhereThereIsNone() {
+    void returnsNoneWithoutValidNumber() {
         assertThat(find("")).isEqualTo(RowNumber.NONE);
         assertThat(find("~123~")).isEqualTo(RowNumber.NONE);
         assertThat(find("~00000x2345~")).isEqualTo(RowNumber.NONE);

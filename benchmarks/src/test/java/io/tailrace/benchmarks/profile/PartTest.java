@@ -10,7 +10,7 @@ class PartTest {
     private static final String READER = "io.debezium.connector.postgresql.PostgresStreamingChangeEventSource.execute";
 
     @Test
-    void workCountsForTheInnermostPart() {
+    void innermostMatchingFrameDecides() {
         assertThat(Part.of(List.of(
                         "java.util.HashMap.get",
                         "io.debezium.relational.TableSchema.valueFromColumnData",
@@ -23,7 +23,7 @@ class PartTest {
     }
 
     @Test
-    void aPartThatKeepsAllKeepsWhatItCalls() {
+    void categoryThatIncludesCalleesTakesPrecedence() {
         assertThat(Part.of(List.of(
                         "com.fasterxml.jackson.databind.ObjectMapper.writeValueAsString",
                         "io.debezium.data.Envelope.create",
@@ -33,7 +33,7 @@ class PartTest {
     }
 
     @Test
-    void whatNobodyKnowsIsOther() {
+    void unmatchedStackIsOther() {
         assertThat(Part.of(List.of("java.lang.Thread.run"))).isEqualTo(Part.OTHER);
         assertThat(Part.of(List.of())).isEqualTo(Part.OTHER);
         assertThat(Part.of(List.of(READER))).isEqualTo(Part.DEBEZIUM);

@@ -88,7 +88,7 @@ public class JavaProcess implements AutoCloseable {
     /** As {@link #awaitLine(String, Duration)}, for any condition. The failure names it as {@code wanted}. */
     public String awaitLine(String wanted, Predicate<String> condition, Duration timeout) {
         return findLine(0, wanted, condition, timeout)
-                .orElseThrow(() -> failure("ran on for " + timeout + " without " + wanted));
+                .orElseThrow(() -> failure("timed out after " + timeout + " waiting for " + wanted));
     }
 
     /** Waits for a matching line after the first {@code skipped} lines. Empty after the timeout; fails if the process ends. */

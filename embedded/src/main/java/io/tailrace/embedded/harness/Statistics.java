@@ -4,12 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** Of small samples, and of latencies. */
+/** Computes medians and quantiles of measurements. */
 public final class Statistics {
 
     private Statistics() {}
 
-    /** The middle one, or the mean of the two in the middle; empty of nothing. */
+    /** Returns the middle value, or the mean of the two middle values. Empty for an empty list. */
     public static OptionalDouble median(List<Double> values) {
         if (values.isEmpty()) {
             return OptionalDouble.empty();
@@ -21,13 +21,13 @@ public final class Statistics {
     }
 
     /**
-     * The least value that at least this part of all values does not exceed (nearest rank: always one that was measured).
+     * Returns the nearest-rank quantile, which is always one of the values.
      *
-     * @param part above 0, at most 1
+     * @param part above 0 and at most 1
      */
     public static double quantile(long[] values, double part) {
         if (values.length == 0) {
-            throw new IllegalArgumentException("nothing was measured");
+            throw new IllegalArgumentException("a quantile needs at least one value");
         }
         long[] sorted = values.clone();
         Arrays.sort(sorted);

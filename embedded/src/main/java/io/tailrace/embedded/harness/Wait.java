@@ -3,7 +3,7 @@ package io.tailrace.embedded.harness;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Sleeps and polls. */
+/** Sleeps for a given time, or polls a condition until a timeout. */
 public final class Wait {
 
     private Wait() {}

@@ -5,12 +5,12 @@ import io.tailrace.contract.Health;
 import io.tailrace.engine.CdcEngine;
 import java.time.Clock;
 
-/** The engine as it is, with a configuration that leaves nearly everything at its default. Arguments: {@link Site#arguments}. */
+/** Main class of a child JVM that runs the engine, mostly with default settings. Arguments: {@link Site#arguments}. */
 public final class EngineMain {
 
     private EngineMain() {}
 
-    /** Runs until it is killed, or gives up. */
+    /** Runs until the JVM is killed or the engine fails. */
     public static void main(String[] arguments) {
         Parent parent = Parent.listening();
         CdcEngine engine =

@@ -5,12 +5,15 @@ import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import java.time.Clock;
 
-/** The executor as it is, with a handler of the proof's. Arguments: {@link ExecutorSite#arguments}. */
+/**
+ * Main class of a child JVM that runs an executor with the crash test's handler. Arguments: {@link
+ * ExecutorSite#arguments}.
+ */
 public final class ExecutorMain {
 
     private ExecutorMain() {}
 
-    /** Runs until it is killed, or gives up. */
+    /** Runs until the JVM is killed or the executor fails. */
     public static void main(String[] arguments) {
         ExecutorSite site = ExecutorSite.of(arguments);
         Parent parent = Parent.listening();

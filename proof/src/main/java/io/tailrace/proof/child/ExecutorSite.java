@@ -7,31 +7,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an executor is told.
+ * The settings that a crash test passes to an executor's JVM.
  *
- * @param site where everything is
- * @param name of this one
- * @param beside whether handlers write their effects over a connection of their own: the control
+ * @param beside whether handlers write their effects outside the command's transaction, as in the control run
  */
 public record ExecutorSite(Site site, String name, boolean beside) {
 
-    /** Longest run of a handler. */
     public static final Duration TIMEOUT = Duration.ofSeconds(4);
 
-    /** After that the server ends the transaction of an executor that says nothing: 5 s beyond the handler. */
+    /** PostgreSQL ends the transaction of an unresponsive executor after this time. */
     public static final Duration LEASE = TIMEOUT.plusSeconds(5);
 
-    /** Beyond what a command is ever told to fail: who uses these up has burned some. */
+    /** Exceeds the planned failures of any command that should succeed. */
     public static final int MAX_ATTEMPTS = 4;
 
-    /** All waits of a command together, jitter included: an outage is longer. */
+    /** The sum of a command's retry delays, including jitter. Injected outages last longer. */
     public static final Duration RETRY_BUDGET = Duration.ofMillis((250 + 500 + 1_000) * 12 / 10);
 
     private static final Map<String, Object> RETRY = Map.of("base", "250ms", "cap", "1s", "max-attempts", MAX_ATTEMPTS);
 
     private static final int WORKERS = 6;
 
-    /** The configuration of an executor whose Kafka clients stand still where the parent wants it. */
+    /** Returns the executor's configuration, with interceptors that block its Kafka clients at kill points. */
     public TailraceConfig config() {
         return Site.read(site.file()
                 .set("kafka.properties", Site.shortSession("interceptor.classes", Halts.class.getName()))
@@ -40,13 +37,11 @@ public record ExecutorSite(Site site, String name, boolean beside) {
                 .set("executor.retry", RETRY));
     }
 
-    /** The configuration of the router. */
     public static TailraceConfig routerConfig(Site site, Path state) {
         return Site.read(
                 site.file().set("router.instance-id", "router").set("router.state-directory", state.toString()));
     }
 
-    /** For the command line of a child. */
     public List<String> arguments() {
         return site.arguments(name, beside);
     }

@@ -16,32 +16,31 @@ import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where an executor can be stopped between its database and Kafka. The product has nothing for that and needs nothing: Kafka's own clients
- * tell of every record, before it is handed on and before whoever sent it learns that it is safe. Thread-safe.
+ * Kafka interceptor that blocks an executor at a kill point between the database and Kafka. Interceptors see each
+ * record and acknowledgement before the executor does, so the executor needs no test hook. Thread-safe.
  */
 public final class Halts implements ProducerInterceptor<byte[], byte[]>, ConsumerInterceptor<byte[], byte[]> {
 
-    /** The steps at which an executor can be made to stand still. */
+    /** The steps at which an executor can be blocked. */
     public enum Step {
-        /** Rows that are due have been read; none of them is claimed. */
+        /** Due rows have been polled, and none is claimed yet. */
         BEFORE_CLAIM,
-        /** The handler has had its effect, which is not committed. */
+        /** The handler has written its effect, which is not committed yet. */
         IN_HANDLER,
-        /** The row is stamped: it waits; the retry topic has nothing of it. */
+        /** The row is stamped as waiting, and its retry record is not sent yet. */
         BEFORE_RETRY_RECORD,
-        /** A row that was released by its lane is done; the lane does not know. */
+        /** A row dispatched from a lane is complete, and the reply to the router is not sent yet. */
         BEFORE_DONE,
-        /** The answer of a row is safe in Kafka; its offset has not passed. */
+        /** Kafka has acknowledged the reply, and the row's offset is not committed yet. */
         BEFORE_OFFSET
     }
 
-    /** Kafka makes these objects. */
+    /** Static, because Kafka instantiates the interceptors. */
     private static final AtomicReference<@Nullable Parent> PARENT = new AtomicReference<>();
 
-    /** Made by Kafka, one for each client. */
+    /** Called by Kafka, once for each client. */
     public Halts() {}
 
-    /** Who is told, from now on. */
     static void tell(Parent parent) {
         PARENT.set(parent);
     }

@@ -1,36 +1,34 @@
 package io.tailrace.proof.child;
 
 /**
- * What a command tells its handler, as its payload.
+ * A command payload that scripts the behaviour of the crash test's handler.
  *
- * @param snooze so often it is put off
- * @param unavailable so often something it depends on is down
- * @param fail so many first attempts fail
- * @param end what then becomes of it
+ * @param snooze how many runs snooze
+ * @param unavailable how many runs report an unavailable dependency
+ * @param fail how many attempts fail before {@code end} applies
  */
 public record Job(int snooze, int unavailable, int fail, End end) {
 
-    /** What becomes of a command in the end. */
+    /** The final outcome of a command. */
     public enum End {
-        /** It is done. */
+        /** Succeeds. */
         WELL,
-        /** It is given up at once, until everything is mended. */
+        /** Is rejected until {@link Worker#MEND} has run. */
         REJECTED,
-        /** It fails until it is given up, until everything is mended. */
+        /** Fails every attempt until {@link Worker#MEND} has run. */
         EXHAUSTED,
-        /** It is given up at once, for ever. */
+        /** Is always rejected. */
         NEVER
     }
 
-    /** Done at once. */
+    /** Succeeds on the first run. */
     public static final Job WELL = new Job(0, 0, 0, End.WELL);
 
-    /** A job that succeeds after some failed attempts. */
+    /** Succeeds after the given number of failed attempts. */
     public static Job failing(int times) {
         return new Job(0, 0, times, End.WELL);
     }
 
-    /** The payload. */
     public String json() {
         return "{\"snooze\": %d, \"unavailable\": %d, \"fail\": %d, \"end\": \"%s\"}"
                 .formatted(snooze, unavailable, fail, end);

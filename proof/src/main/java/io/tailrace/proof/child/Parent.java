@@ -17,35 +17,35 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a child hears of its parent and tells it. The child tells, in lines on standard output that begin with {@link #MARK}, what it has
- * become and which step it has reached. The parent says, on standard input:
+ * A child JVM's connection to the crash test that started it, over standard input and output. The child reports its
+ * state and steps in lines that start with {@link #MARK}. The parent sends these lines:
  *
- * <pre>
- * stop BEFORE_SEND 3     stand still when this step is reached for the third time, by a batch with records or a row, and say so
- * go                     go on
- * </pre>
+ * <ul>
+ * <li>{@code stop BEFORE_SEND 3}: block and report when a row or non-empty batch reaches this step for the third time.
+ * <li>{@code go}: continue.
+ * </ul>
  *
- * <p>Its end is the child's end. Thread-safe.
+ * <p>The child halts when standard input closes. Thread-safe.
  */
 public final class Parent implements BatchWatcher {
 
-    /** Begins every line that is meant for the parent; libraries write to standard output too. */
+    /** Distinguishes reports from the lines that libraries write to standard output. */
     public static final String MARK = "proof: ";
 
-    /** A server that was started takes requests. */
+    /** The child is ready for instructions. */
     public static final String UP = "up";
 
-    /** The log is being searched for the place to go on at. */
+    /** The engine is searching the WAL for its resume position. */
     public static final String SEARCHING = "searching";
 
-    /** The first batch was published: the place is found. */
+    /** The engine has found its position and published its first batch. */
     public static final String FLOWING = "flowing";
 
     public static final String AT = "at ";
     public static final String STOP = "stop ";
     public static final String GO = "go";
 
-    /** Ends the child, as the end of its input does. */
+    /** Halts the child. */
     public static final String EXIT = "exit";
 
     private record Stop(String step, int passages) {}
@@ -59,15 +59,15 @@ public final class Parent implements BatchWatcher {
         this.others = others;
     }
 
-    /** Begins to listen. */
+    /** Starts reading standard input. */
     public static Parent listening() {
-        return listening(unknown -> System.err.println("the parent says what nobody understands: " + unknown));
+        return listening(unknown -> System.err.println("Unknown line from the parent: " + unknown));
     }
 
     /**
-     * Begins to listen.
+     * Starts reading standard input.
      *
-     * @param others takes every line that is about no step, in order
+     * @param others receives all lines that this class does not handle, in order
      */
     public static Parent listening(Consumer<String> others) {
         Parent parent = new Parent(others);
@@ -77,7 +77,6 @@ public final class Parent implements BatchWatcher {
         return parent;
     }
 
-    /** Sends a report to the parent. */
     static void tell(String text) {
         System.out.println(MARK + text);
         System.out.flush();
@@ -89,7 +88,7 @@ public final class Parent implements BatchWatcher {
         while (true) {
             Health health = part.health();
             if (health.state() == Health.State.FAILED) {
-                System.err.println("The " + part.name() + " has given up: " + health.detail());
+                System.err.println("The " + part.name() + " failed: " + health.detail());
                 Runtime.getRuntime().halt(1);
             }
             if (!name.apply(health).equals(reported)) {
@@ -111,14 +110,14 @@ public final class Parent implements BatchWatcher {
         passes(step);
     }
 
-    /** A step was reached, by any thread: if the parent has asked for it, this one stands still here until it is told to go on. */
+    /** Blocks the calling thread until {@link #GO}, if the parent requested a stop at this step. */
     public void passes(Enum<?> step) {
         Stop now = stop.get();
         if (now == null || !now.step().equals(step.name())) {
             return;
         }
         if (now.passages() > 1) {
-            // The parent says nothing new before it was answered; of two threads at once one counts.
+            // The parent sends no new request before the report. Two concurrent calls may count as one.
             stop.compareAndSet(now, new Stop(now.step(), now.passages() - 1));
         } else if (stop.compareAndSet(now, null)) {
             tell(AT + step);
@@ -132,9 +131,9 @@ public final class Parent implements BatchWatcher {
                 hear(line);
             }
         } catch (IOException broken) {
-            System.err.println("the parent is gone: " + broken);
+            System.err.println("Cannot read from the parent: " + broken);
         } catch (RuntimeException refused) {
-            // Or the parent would wait for an answer as long as it can.
+            // Halt, or the parent would wait for a report until its timeout.
             refused.printStackTrace();
             Runtime.getRuntime().halt(1);
         }

@@ -7,7 +7,10 @@ import io.tailrace.router.OutboxRouter;
 import java.time.Clock;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs a router. The JVM reports {@link Parent#UP} and waits, so the parent chooses when the router starts. */
+/**
+ * Main class of a child JVM that runs a router. It reports {@link Parent#UP} and waits, so the parent chooses when the
+ * router starts.
+ */
 public final class RouterMain {
 
     /** Followed by {@link Routes#text}: starts the router. */

@@ -10,67 +10,65 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a router is told.
+ * The settings that a crash test passes to a router's JVM.
  *
- * @param site where everything is
- * @param instance its name in the group, the same after a restart
- * @param state its stores, there after a restart
- * @param guarantee what is proved, or the control
+ * @param instance the instance id, which is kept across restarts
+ * @param state the state directory, which is kept across restarts
+ * @param guarantee at-least-once selects the control run
  */
 public record RouterSite(Site site, String instance, Path state, Guarantee guarantee) {
 
-    /** Of a row that has failed, ±20 %. */
+    /** The router adds jitter of ±20 %. */
     public static final Duration WAIT = Duration.ofSeconds(2);
 
-    /** Most that a row may fail before it is given up. */
     public static final int MAX_ATTEMPTS = 2;
 
-    /** All waits of a row together, jitter included: an outage is longer. */
+    /** The sum of a row's retry delays, including jitter. Injected outages last longer. */
     public static final Duration RETRY_BUDGET = WAIT.multipliedBy(12).dividedBy(10);
 
-    /** First segment of names that go to {@link #SHOP}, always. */
+    /** First segment of the event names that always have a working route. */
     public static final String SHOP = "shop";
 
-    /** First segment of names whose topic takes small records only, until it is mended; they go to {@link #OLD} as well. */
+    /**
+     * First segment of the names whose topic rejects large records until its limit is raised. They also go to {@link
+     * #OLD}.
+     */
     public static final String SMALL = "small";
 
-    /** The topic that readers of {@link #SMALL} still have, and that takes records of any size. */
+    /** The legacy topic of {@link #SMALL} events, which accepts large records. */
     public static final String OLD = "old";
 
-    /** First segment of names whose topic is deleted under way. */
+    /** First segment of the names whose topic is deleted during the run. */
     public static final String AWAY = "away";
 
-    /** First segment of names that no rule knows until {@link Routes#mended}; then they go to {@link #SHOP}. */
+    /** First segment of the names that have no route until {@link Routes#mended}. They then go to {@link #SHOP}. */
     public static final String VOID = "void";
 
-    /** With the number of a deployment: names that no rule knows before it; then they go to {@link #SHOP}. */
+    /** Followed by a deployment number: names that have no route before that deployment. They then go to {@link #SHOP}. */
     public static final String LATER = "later.g";
 
     /**
-     * The routes of the day.
+     * One version of the routing rules.
      *
-     * @param deployment all {@link #LATER} names up to this one have a rule
-     * @param mended whether {@link #VOID} names have one
-     * @param delay of a row that fails from now on, ±20 %
+     * @param deployment {@link #LATER} names up to this number have a rule
+     * @param mended whether {@link #VOID} names have a rule
+     * @param delay the retry delay of rows that fail from now on, ±20 %
      */
     public record Routes(int deployment, boolean mended, Duration delay) {
 
-        /** Those of the next deployment. */
         public Routes next() {
             return new Routes(deployment + 1, mended, delay);
         }
 
-        /** The same with rules for what was poison. */
         public Routes asMended() {
             return new Routes(deployment, true, delay);
         }
 
-        /** The same with another wait. */
         public Routes waiting(Duration other) {
             return new Routes(deployment, mended, other);
         }
 
-        /** For a child. */
+        /** Encodes the routes for a line to a child JVM. */
         public String text() {
             return "%d %s %d".formatted(deployment, mended, delay.toMillis());
         }
@@ -84,12 +82,11 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
         }
     }
 
-    /** Where the events of a first segment go. */
+    /** Returns the destination topic for the first segment of an event name. */
     public static String topic(String segment) {
         return "proof.events." + segment;
     }
 
-    /** The configuration with those routes. */
     public TailraceConfig config(Routes routes) {
         return Site.read(site.file()
                 // A deleted destination must stay deleted.
@@ -116,7 +113,7 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
         List<Map<String, Object>> rules = new ArrayList<>();
         rules.add(rule(SHOP + ".*", SHOP));
         rules.add(Map.of("pattern", SMALL + ".*", "topic", topic(SMALL), "legacy-topic", topic(OLD)));
-        // Whatever others wait for: it is to be back soon after its topic is.
+        // Always use the short delay, so that these rows are delivered soon after their topic is recreated.
         rules.add(Map.of("pattern", AWAY + ".*", "topic", topic(AWAY), "retry", retry(WAIT, WAIT)));
         for (int i = 1; i <= routes.deployment(); i++) {
             rules.add(rule(LATER + i, SHOP));
@@ -131,7 +128,6 @@ public record RouterSite(Site site, String instance, Path state, Guarantee guara
         return Map.of("pattern", pattern, "topic", topic(segment));
     }
 
-    /** For the command line of a child. */
     public List<String> arguments() {
         return site.arguments(instance, state, guarantee.name());
     }

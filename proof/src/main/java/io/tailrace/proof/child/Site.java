@@ -12,24 +12,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where everything is.
+ * The server addresses and batch size that a crash test passes to every child JVM.
  *
- * @param postgresPort on the loopback address
- * @param bootstrapServers of the broker
- * @param maxBatchSize of the engine: small ones end within a COPY more often
+ * @param postgresPort a port on the loopback address
+ * @param maxBatchSize the engine's batch size; small batches end inside a COPY more often
  */
 public record Site(int postgresPort, String bootstrapServers, int maxBatchSize) {
 
-    /** Of the one database there is. */
     public static final String DATABASE = "proof";
 
     /** The session timeout of routers and executors. */
     public static final Duration SESSION = Duration.ofSeconds(4);
 
-    /** How often a heartbeat goes through the log; more often than by default, so that there is more of them among the rows. */
+    /** Shorter than the default, so that more heartbeats are interleaved with the rows. */
     private static final String HEARTBEAT = "1s";
 
-    /** What is not said here has its default. */
     public TailraceConfig config() {
         return read(file());
     }
@@ -53,11 +50,11 @@ public record Site(int postgresPort, String bootstrapServers, int maxBatchSize) 
 
     static TailraceConfig read(ConfigTree file) {
         return ConfigReader.read(file.root(), Map.of(), new NoSurroundings()).match(config -> config, problems -> {
-            throw new IllegalStateException("the proof's own configuration is refused: " + problems);
+            throw new IllegalStateException("invalid proof configuration: " + problems);
         });
     }
 
-    /** The arguments of a child: this site's, then the given ones. */
+    /** Returns these settings as command-line arguments, followed by the given ones. */
     public List<String> arguments(Object... more) {
         return Stream.concat(Stream.of(postgresPort, bootstrapServers, maxBatchSize), Stream.of(more))
                 .map(Object::toString)
@@ -77,7 +74,7 @@ public record Site(int postgresPort, String bootstrapServers, int maxBatchSize) 
 
         @Override
         public String file(String path) throws IOException {
-            throw new IOException("there are no files here");
+            throw new IOException("the proof configuration cannot refer to files");
         }
     }
 }

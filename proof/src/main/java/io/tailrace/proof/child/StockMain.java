@@ -38,9 +38,11 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control: Debezium's own stream, without the tap, the same mapping and an idempotent producer that is waited for, but Debezium's own offsets, in a Kafka
- * topic, stored after each batch, and its own search for the place to resume at. That is how Debezium Server is set up by its own
- * manual, heartbeats on. At least once is what it promises. Arguments: {@link Site#arguments}.
+ * Main class of the control run, which captures rows with unmodified Debezium and delivers them at least once.
+ *
+ * <p>It uses Tailrace's row mapping and waits for an idempotent producer. Debezium stores its offsets in a Kafka topic
+ * after each batch, and searches for the resume position itself. This matches the documented setup of Debezium Server,
+ * with heartbeats enabled. Arguments: {@link Site#arguments}.
  */
 public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceRecord>> {
 
@@ -60,20 +62,20 @@ public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceR
         this.producer = new KafkaProducer<>(settings);
     }
 
-    /** Runs until it is killed; when Debezium ends it is started again, as a supervisor would. */
+    /** Runs until killed. Restarts Debezium whenever it stops, as a supervisor would. */
     public static void main(String[] arguments) throws Exception {
         Parent parent = Parent.listening();
         TailraceConfig config = Site.of(arguments).config();
         StockMain stock = new StockMain(parent, config);
         while (true) {
             Parent.tell(Parent.SEARCHING);
-            // Returns when it has ended, and has said to its log why.
+            // Returns after Debezium has stopped and logged the cause.
             DebeziumEngine.create(ChangeEventFormat.of(Connect.class))
                     .using(settings(config))
                     .notifying(stock)
                     .build()
                     .run();
-            System.err.println("Debezium has ended and is started again");
+            System.err.println("Debezium stopped; restarting it");
             LockSupport.parkNanos(RESTART_NANOS);
         }
     }
@@ -101,7 +103,7 @@ public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceR
         committer.markBatchFinished();
     }
 
-    /** A row or a message as the tap of Tailrace's engine would have taken it; empty for all else. */
+    /** Converts an insert or logical message to the engine's representation. Empty for other records. */
     private static Optional<Change> change(SourceRecord record) {
         if (!(record.value() instanceof Struct change)) {
             return Optional.empty();
@@ -145,7 +147,7 @@ public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceR
                 KafkaHeaders.to(record.headers()));
     }
 
-    /** Ours for the capture; for all that decides where it resumes, Debezium's. */
+    /** Returns Tailrace's capture settings, with Debezium's defaults for everything that affects the resume position. */
     private static Properties settings(TailraceConfig config) {
         Properties settings = DebeziumSettings.of(
                 config.source(),
@@ -165,10 +167,10 @@ public final class StockMain implements ChangeConsumer<RecordChangeEvent<SourceR
                 "max.queue.size.in.bytes")) {
             settings.remove(ours);
         }
-        // Debezium's own search connects twice, and the server may take a moment to let go of the first connection.
+        // Debezium's search connects twice, and the server may take a moment to release the slot.
         settings.setProperty("slot.max.retries", "25");
         settings.setProperty("slot.retry.delay.ms", "200");
-        // Of no meaning where a tap takes rows before they are converted; here Debezium makes them into records.
+        // The engine intercepts rows before conversion. Here Debezium converts them, and needs these settings.
         settings.setProperty("message.prefix.include.list", "tailrace\\..*");
         settings.setProperty("binary.handling.mode", "bytes");
         settings.setProperty("tombstones.on.delete", "false");

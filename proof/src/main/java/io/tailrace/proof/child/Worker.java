@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The handler. It has its effect first, whatever it comes to then: an effect that is not taken back is seen. What it has to remember
- * of runs that leave nothing it writes beside them. Thread-safe.
+ * The command handler of the crash tests: inserts an effect row, then returns the result that the payload scripts.
+ * Writing first exposes a missing rollback. Runs that use no attempt are counted over a separate connection, because
+ * their transaction is rolled back. Thread-safe.
  */
 public final class Worker implements CommandHandler {
 
@@ -39,7 +40,7 @@ public final class Worker implements CommandHandler {
     private static final Duration PUT_OFF = Duration.ofMillis(300);
     private static final int LONGEST_WORK_MS = 10;
 
-    /** What it says, with the id of the command, of a run that may have taken longer than it may. */
+    /** Followed by a command id: reports a run that may have exceeded the handler timeout. */
     public static final String SLOW_RUN = "slow ";
 
     private static final Duration SLOW = ExecutorSite.TIMEOUT.multipliedBy(3).dividedBy(4);
@@ -114,12 +115,12 @@ public final class Worker implements CommandHandler {
         return job.end() == End.EXHAUSTED ? Result.failure("not yet") : Result.rejected("not yet");
     }
 
-    /** What the handler depends on, and is told to forgive. */
+    /** Reports a failure of the separate connection as an outage, so that it costs no attempt. */
     private static Result notes() {
         return Result.unavailable("the connection beside the command's", PUT_OFF);
     }
 
-    /** Whether that has not happened often enough; notes that it does now. */
+    /** Records one more run of this kind and returns true, unless {@code times} runs are already recorded. */
     private static boolean noted(Connection beside, CommandContext command, String what, int times)
             throws SQLException {
         String sql = "INSERT INTO proof_note SELECT ?, ?"

@@ -1,6 +1,6 @@
 /**
- * What runs in a JVM of its own, to be killed: an engine, its mapping on Debezium's own stream and resume, a router, an executor. Each says on standard
- * output what it has reached and hears on standard input where to stop ({@link io.tailrace.proof.child.Parent}).
+ * The child JVMs that crash tests kill: engine, unmodified Debezium, router and executor. Each reports its progress and
+ * is told where to block through {@link io.tailrace.proof.child.Parent}.
  */
 @NullMarked
 package io.tailrace.proof.child;

@@ -34,7 +34,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.TopicPartition;
 
-/** The executor's proof: kills and outages under load, a replay of all dead letters, then a check of every effect. */
+/** Crash test of the executor: injects kills and outages under load, replays all dead letters, then checks every effect. */
 public final class CommandsProof {
 
     /** Longer than the whole retry budget of a command. */
@@ -81,7 +81,7 @@ public final class CommandsProof {
     private Verdict run() throws SQLException {
         router.start();
         Strikes strikes = new Strikes(bed, writers, settings);
-        bed.log("An engine, a router and two executors run");
+        bed.log("Started an engine, a router and two executors");
         AtomicLong rolledBack = Load.start(writers);
         for (int i = 1; i <= settings.kills(); i++) {
             Strikes.Point point = strikes.strike();
@@ -97,20 +97,20 @@ public final class CommandsProof {
             bed.requireNotCancelled(i, settings.kills());
         }
         writers.finish();
-        bed.log("All kills are over; what waits ends");
+        bed.log("Kills finished; waiting for pending commands");
         awaitDone();
         awaitDeadLetters();
         bed.sql.execute(Worker.MEND);
         replays.replayAll(Topics.COMMANDS);
         awaitDone();
-        bed.log("Now the lateness while nothing is killed");
+        bed.log("Measuring lateness without kills");
         Set<String> measured = scheduleMeasured();
         awaitDone();
         awaitDeadLetters();
-        bed.log("Everything is counted");
+        bed.log("Checking the results");
         Judge judge = new Judge(Stored.read(bed.sql), Written.read(bed), replays.ids(Topics.COMMANDS));
         Verdict verdict = new Verdict(settings.seed(), kills);
-        verdict.expectEveryPoint("No executor was struck");
+        verdict.expectEveryPoint("No fault was injected");
         judge.addChecks(verdict, strikes.excusedAttempts(), measured);
         judge.addCoverage(
                 verdict,
@@ -125,7 +125,7 @@ public final class CommandsProof {
         Wait.millis(OUTAGE_MS);
         waitedForBroker = bed.pendingCommands();
         bed.broker.start();
-        bed.log("The broker was away");
+        bed.log("Broker restarted after an outage");
         supervise();
 
         writers.allow(ROWS_PER_OUTAGE);
@@ -134,7 +134,7 @@ public final class CommandsProof {
         bed.postgres.stopImmediate();
         Wait.millis(OUTAGE_MS);
         bed.postgres.start();
-        bed.log("The database was away");
+        bed.log("Database restarted after an outage");
         supervise();
     }
 
@@ -148,7 +148,7 @@ public final class CommandsProof {
         }
         Health health = router.health();
         if (health.state() == Health.State.FAILED) {
-            throw new ProofStuck("the router has given up: " + health.detail());
+            throw new ProofStuck("the router failed: " + health.detail());
         }
     }
 
@@ -171,14 +171,14 @@ public final class CommandsProof {
         }
     }
 
-    /** A timeout does not end the run: the judge counts pending commands as missing. */
+    /** A timeout does not end the run: pending commands are later counted as missing. */
     private void awaitDone() throws SQLException {
         boolean done = Wait.until(bed.timeout, 100, () -> {
             supervise();
             return bed.pendingCommands() == 0;
         });
         if (!done) {
-            bed.print("Not all commands have come to an end within %d s; %d wait"
+            bed.print("Commands did not finish within %d s; %d are still pending"
                     .formatted(bed.timeout.toSeconds(), bed.pendingCommands()));
         }
     }

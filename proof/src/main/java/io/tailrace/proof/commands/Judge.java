@@ -26,8 +26,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Holds the effects against the commands. A command is in one place: its effects and dead letters, less those that were replayed, are 1; its
- * row says the same. Effects of a key rise in place; where all of a key's rows are due at once also in the order of their commits. Pure.
+ * Checks that each committed command took effect exactly once, in order and not early.
+ *
+ * <p>For each command, effects plus dead letters minus replays must equal 1, and the row's status must agree. The
+ * effects of a key must be ordered by place. If all rows of the key are due immediately, they must also be in commit
+ * order. Performs no I/O.
  */
 final class Judge {
 
@@ -38,7 +41,7 @@ final class Judge {
     private final History history = new History("command");
     private final int late;
 
-    /** @param replayed ids of dead letters that were sent on their way again, once for each time */
+    /** @param replayed the ids of replayed dead letters, once for each replay */
     Judge(Stored stored, Written written, Collection<String> replayed) {
         this.stored = stored;
         this.written = written;
@@ -60,7 +63,7 @@ final class Judge {
     }
 
     /**
-     * Adds the results of all checks to a verdict.
+     * Adds the results of all checks.
      *
      * @param measured the commands that ran while nothing was killed
      */
@@ -74,8 +77,11 @@ final class Judge {
         verdict.put("latenessP99Ms", latenessP99Ms(measured));
         verdict.put("latenessP99MsThroughKills", latenessP99Ms(withoutFault()));
         verdict.attemptsBurned(burned(excused));
-        verdict.expect("deadLettered", effects.deadLettered(), "No command died: nothing is proved of dead letters.");
-        verdict.expect("replayed", effects.replayed(), "No dead letter was replayed: nothing is proved of replays.");
+        verdict.expect(
+                "deadLettered",
+                effects.deadLettered(),
+                "No command became a dead letter, so dead letters are untested.");
+        verdict.expect("replayed", effects.replayed(), "No dead letter was replayed, so replays are untested.");
     }
 
     /** Finds missing, duplicated and reordered effects. */
@@ -83,7 +89,7 @@ final class Judge {
         return history.findings().and(rows());
     }
 
-    /** Rows that say otherwise, of those that the history finds in one place: what is in none or in two is counted already. */
+    /** Finds rows whose status contradicts their outcome. Skips rows that are already counted as missing or duplicated. */
     private Findings rows() {
         Set<String> done = stored.effects().stream().map(Effect::id).collect(Collectors.toSet());
         Map<String, Integer> places = places();
@@ -95,7 +101,7 @@ final class Judge {
                 continue;
             }
             if (each.status() == Status.PENDING && !each.ahead()) {
-                missing.add("command, waits still: " + each);
+                missing.add("command, still pending: " + each);
             } else if (each.status() == Status.COMPLETED && !isDone) {
                 missing.add("command, completed without an effect: " + each);
             } else if (each.status() != Status.COMPLETED && isDone) {
@@ -118,7 +124,7 @@ final class Judge {
         return places;
     }
 
-    /** Effects that came before their command was due, in words. */
+    /** Describes each effect that was written before its command was due. */
     List<String> early() {
         List<String> early = new ArrayList<>();
         for (Effect effect : stored.effects()) {
@@ -131,16 +137,16 @@ final class Judge {
     }
 
     /**
-     * Attempts that commands have used beside the failures that their handler has returned, by their ids.
+     * Returns, by command id, the difference between the attempts used and the failures that the handler returned.
      *
-     * @param excused for each id how many it may have used: a run that was stopped for longer than its timeout has failed
+     * @param excused the extra attempts allowed by id, for example for a run that was paused beyond its timeout
      */
     Map<String, Integer> burned(Map<String, Integer> excused) {
         Map<String, Integer> burned = new LinkedHashMap<>();
         for (Command each : stored.commands()) {
             int more = each.attempts() - returned(each);
             int allowed = excused.getOrDefault(each.id(), 0);
-            // Who dies of nothing has used them all, whatever a replay has made of that.
+            // A healthy command that became a dead letter used attempts, even if a replay has reset its counter.
             boolean died = each.job().end() == End.WELL && written.deaths().containsKey(each.id()) && allowed == 0;
             int wrong = more > allowed ? more : more < 0 ? -more : died ? 1 : 0;
             if (wrong > 0) {
@@ -150,7 +156,7 @@ final class Judge {
         return burned;
     }
 
-    /** Failures since the row was last given a new budget. */
+    /** Returns the expected number of failures since the attempt counter was last reset. */
     private static int returned(Command command) {
         return switch (command.status()) {
             case COMPLETED -> command.job().fail();
@@ -160,7 +166,7 @@ final class Judge {
         };
     }
 
-    /** How late these commands began, p99 in milliseconds; 0 when none has. */
+    /** Returns the 99th percentile of the time from due to effect, or 0 if none of the commands ran. */
     double latenessP99Ms(Set<String> ids) {
         long[] late = stored.effects().stream()
                 .filter(effect -> ids.contains(effect.id()))
@@ -170,7 +176,7 @@ final class Judge {
         return late.length == 0 ? 0 : Math.round(Statistics.quantile(late, 0.99) / 100) / 10.0;
     }
 
-    /** Ids of the commands that nothing of their own has made wait: they are told no failure, and were never replayed. */
+    /** Returns the ids of the commands that have no scripted delay or failure and were never replayed. */
     Set<String> withoutFault() {
         Set<String> again = Set.copyOf(replayed);
         return stored.commands().stream()
@@ -180,7 +186,7 @@ final class Judge {
     }
 
     /**
-     * What the proof observed while it ran.
+     * Coverage counts collected during the run.
      *
      * @param broker commands pending at the end of the broker's outage
      * @param database commands pending at the start of the database's outage
@@ -196,23 +202,24 @@ final class Judge {
         long cancelled = count(each -> each.status() == Status.CANCELLED);
         seen.unfinished().forEach(verdict::gap);
         verdict.put("late", late);
-        verdict.expect("overLanes", retried, "No command went over a lane: nothing is proved of retries.");
-        verdict.expect(
-                "snoozedTwice", twice("snooze", done), "No command was put off twice: nothing is proved of snoozes.");
+        verdict.expect("overLanes", retried, "No command succeeded on a retry, so retries are untested.");
+        verdict.expect("snoozedTwice", twice("snooze", done), "No command snoozed twice, so snoozing is untested.");
         verdict.expect(
                 "unavailableTwice",
                 twice("unavailable", done),
-                "No command found its dependency down twice: nothing is proved of that.");
-        verdict.expect("cancelled", cancelled, "No command was cancelled: nothing is proved of that.");
-        verdict.expect("rolledBack", seen.rolledBack(), "Nothing was rolled back: nothing is proved of that.");
+                "No command found its dependency unavailable twice, so dependency outages are untested.");
+        verdict.expect("cancelled", cancelled, "No command was cancelled, so cancellation is untested.");
+        verdict.expect("rolledBack", seen.rolledBack(), "No command was rolled back, so rollbacks are untested.");
         verdict.expect(
-                "waitedForBroker", seen.broker(), "No command waited for the broker: nothing is proved of its outage.");
+                "waitedForBroker", seen.broker(), "No command waited for the broker, so broker outages are untested.");
         verdict.expect(
                 "waitedForDatabase",
                 seen.database(),
-                "No command waited for the database: nothing is proved of its outage.");
+                "No command waited for the database, so database outages are untested.");
         verdict.expect(
-                "keysOnTwoExecutors", seen.splits(), "No key was on two executors at once: nothing is proved of that.");
+                "keysOnTwoExecutors",
+                seen.splits(),
+                "No key was assigned to two executors at once, so order across executors is untested.");
     }
 
     private long count(Predicate<Command> condition) {

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer of the executor's proof. Most commands are due at once and succeed. Some are due later, fail at first, snooze or become dead
- * letters; some are rolled back or cancelled.
+ * Inserts random commands during the executor's crash test. Most are due immediately and succeed. Some are due later,
+ * fail at first, snooze or become dead letters; some are rolled back or cancelled.
  */
 final class Load implements Writers.Writer {
 
@@ -27,7 +27,7 @@ final class Load implements Writers.Writer {
     private static final int LONGEST_PAUSE_MS = 120;
     private static final int LONGEST_DELAY_MS = 4_000;
 
-    /** Begins the keys whose rows are all of one writer and due at once: they are to be done in the order of their commits. */
+    /** Prefix of the keys whose rows come from one writer and are due immediately. They must run in commit order. */
     private static final String IN_COMMIT_ORDER = "now/";
 
     private static final String HOT = "hot";
@@ -112,7 +112,7 @@ final class Load implements Writers.Writer {
         }
     }
 
-    /** Long before it is due, or just when it is. */
+    /** Cancels an earlier command and schedules another to cancel, either long before or around its due time. */
     private void cancelled(Connection connection, String key) throws SQLException {
         if (toCancel.size() > 2) {
             Sql.execute(

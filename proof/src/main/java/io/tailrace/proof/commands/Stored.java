@@ -11,15 +11,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tables hold in the end.
+ * The contents of the database at the end of the executor's crash test.
  *
- * @param commands the command table
- * @param effects in the order of having them
- * @param notes how often what was noted of a command, by its id and a word
+ * @param effects in the order in which they were written
+ * @param notes how often each command snoozed or reported an unavailable dependency
  */
 record Stored(List<Command> commands, List<Effect> effects, Map<Note, Integer> notes) {
 
-    /** What became of a command, by the word of its row. */
+    /** The values of the {@code status} column. */
     enum Status {
         PENDING,
         COMPLETED,
@@ -30,11 +29,10 @@ record Stored(List<Command> commands, List<Effect> effects, Map<Note, Integer> n
     /**
      * A row of the command table.
      *
-     * @param number of the row among all of its writer
-     * @param inCommitOrder whether the rows of its key are in the order of their commits: one writer has written them all, due at once
-     * @param runAtMicros since the epoch
-     * @param ahead of a row that is not due before long
-     * @param attempts that were used
+     * @param number the row's sequence number within its writer
+     * @param inCommitOrder whether its key must run in commit order
+     * @param runAtMicros microseconds since the epoch
+     * @param ahead whether it is due only long after the run
      */
     record Command(
             String id,
@@ -47,16 +45,16 @@ record Stored(List<Command> commands, List<Effect> effects, Map<Note, Integer> n
             int attempts,
             Job job) {
 
-        /** Whether it is right that it leaves no effect. */
+        /** Whether the command may correctly have no effect. */
         boolean mayWait() {
             return status == Status.CANCELLED || (status == Status.PENDING && ahead);
         }
     }
 
-    /** Something a handler has done; when, by the clock of the database, in microseconds since the epoch. */
+    /** A row that a handler wrote, with the database's time in microseconds since the epoch. */
     record Effect(String id, long atMicros) {}
 
-    /** Something that was noted of a command. */
+    /** A run that used no attempt: the command's id, and {@code snooze} or {@code unavailable}. */
     record Note(String id, String what) {}
 
     static Stored read(Sql sql) throws SQLException {

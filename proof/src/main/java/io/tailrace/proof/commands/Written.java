@@ -15,12 +15,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What is committed in Kafka in the end.
+ * The committed contents of the command and dead-letter topics at the end of the executor's crash test.
  *
- * @param places of commands, by their ids: where they stand among those that became due
- * @param deaths of how many deaths of a command, by its id, there was ever a dead letter. One that is written again, because whoever
- *     told of the death could not know that it was heard, takes the place of the first and is the same
- * @param letters ids of the commands that have a dead letter now
+ * @param places each command's offset in the command topic, by id
+ * @param deaths how often each command became a dead letter, by id. Counted by revision, because a dead letter may be
+ *     written again after a crash
+ * @param letters the ids of the commands that currently have a dead letter
  */
 record Written(Map<String, Place> places, Map<String, Integer> deaths, Set<String> letters) {
 

@@ -1,6 +1,6 @@
 /**
- * The executor's proof: commands fail, wait, become dead letters and are replayed while executors are killed and outages occur.
- * {@code Load} schedules, {@code Strikes} kills, and {@code Judge} compares the handlers' effects with the commands.
+ * The executor's crash test: commands fail, wait, become dead letters and are replayed during kills and outages. The
+ * handlers' effects are then compared with the committed commands.
  */
 @NullMarked
 package io.tailrace.proof.commands;

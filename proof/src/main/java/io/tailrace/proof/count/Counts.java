@@ -3,15 +3,15 @@ package io.tailrace.proof.count;
 import java.util.List;
 
 /**
- * Rows in the tables against records in the topics.
+ * The result of comparing committed rows with the records in the raw topics.
  *
- * @param committed rows in the tables, and control messages that their state tells of
+ * @param committed rows in the tables, plus one control message for each cancelled command
  * @param read records in the topics
  * @param missing rows without a record
- * @param duplicated records of a row beyond its first
+ * @param duplicated records of a row after its first
  * @param phantoms records of rows that were never committed
- * @param orderViolations rows whose first record stands behind that of a later row of their key
- * @param examples some of what is wrong, in words
+ * @param orderViolations rows whose first record follows that of a later row of their key
+ * @param examples descriptions of the first few violations
  */
 public record Counts(
         long committed,
@@ -26,7 +26,6 @@ public record Counts(
         examples = List.copyOf(examples);
     }
 
-    /** Nothing missing, doubled, made up or out of order. */
     public boolean isClean() {
         return missing == 0 && duplicated == 0 && phantoms == 0 && orderViolations == 0;
     }

@@ -9,11 +9,12 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Counts. First what was committed, then, in the order of reading, what was read; a bit for each row. Not thread-safe.
+ * Counts missing, duplicated, uncommitted and reordered records in the raw topics, using one bit per row. Add all
+ * committed rows first, then the records in reading order. Not thread-safe.
  */
 public final class Tally {
 
-    /** What there is one record of: the row, or an act on it. */
+    /** Whether a record carries a row or its cancellation. */
     public enum Of {
         ROW,
         CANCELLATION
@@ -31,7 +32,6 @@ public final class Tally {
     private long phantoms;
     private long orderViolations;
 
-    /** The tables have it. */
     public void committed(UUID id, Of of) {
         RowId row = RowId.of(id).orElseThrow(() -> new IllegalStateException("no writer wrote row " + id));
         bits(committed, row, of).set(row.number());
@@ -39,11 +39,10 @@ public final class Tally {
     }
 
     /**
-     * A topic has it, read in the order of its partition.
+     * Adds a record. Call it in partition order.
      *
-     * @param id as the record names it
-     * @param where it stands, for the examples
-     * @param key topic and ordering key: what is in order by itself
+     * @param key the topic and ordering key, within which order is checked
+     * @param where the record's location, for examples
      */
     public void read(String id, Of of, String key, String where) {
         read++;
@@ -65,7 +64,6 @@ public final class Tally {
         checkOrder(row, of, key, where);
     }
 
-    /** What has come to light. */
     public Counts counts() {
         long missing = 0;
         for (Map.Entry<Series, BitSet> each : committed.entrySet()) {
@@ -81,7 +79,7 @@ public final class Tally {
         return new Counts(committedCount, read, missing, duplicated, phantoms, orderViolations, examples.all());
     }
 
-    /** A cancellation stands behind its command, which stands where it stands; rows of a key stand in the order of their numbers. */
+    /** A cancellation must follow its command. The rows of a key must have ascending numbers. */
     private void checkOrder(RowId row, Of of, String key, String where) {
         boolean wrong;
         if (of == Of.CANCELLATION) {
@@ -97,8 +95,8 @@ public final class Tally {
         }
     }
 
-    private static BitSet bits(Map<Series, BitSet> of, RowId row, Of what) {
-        return of.computeIfAbsent(new Series(row.table(), what, row.writer()), series -> new BitSet());
+    private static BitSet bits(Map<Series, BitSet> bySeries, RowId row, Of of) {
+        return bySeries.computeIfAbsent(new Series(row.table(), of, row.writer()), series -> new BitSet());
     }
 
     private static Optional<RowId> parse(String id) {

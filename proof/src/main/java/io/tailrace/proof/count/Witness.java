@@ -15,7 +15,10 @@ import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 
-/** Feeds a {@link Tally} from the tables and the raw topics, after all writers have stopped. Not thread-safe. */
+/**
+ * Reads the tables and the raw topics into a {@link Tally}, after all writers have stopped. A final marker row
+ * distinguishes missing rows from late ones. Not thread-safe.
+ */
 public final class Witness {
 
     /** No writer has this number. */

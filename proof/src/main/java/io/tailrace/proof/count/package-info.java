@@ -1,4 +1,7 @@
-/** The counting: what is in the tables, what a reader of committed records sees in the topics, and how the two differ. */
+/**
+ * The final step of the engine's crash test: compares the rows in the tables with the committed records in the raw
+ * topics.
+ */
 @NullMarked
 package io.tailrace.proof.count;
 

@@ -4,13 +4,12 @@ import io.tailrace.contract.record.Place;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row as a reader has met it where it belongs.
+ * A row that a consumer read from its destination.
  *
- * @param id of the row
- * @param where it is read in order: a topic. Order is judged within a key there
- * @param place of the row within its key; null if the record names none that can be read
- * @param replay the replay that has brought it back; null if none has
- * @param late whether it says that newer rows of its key may have gone before it
+ * @param where the topic; order is checked per topic and key
+ * @param place the row's sequence number within its key; null if missing or unreadable
+ * @param replay the id of the replay that delivered the row, or null
+ * @param late whether the record is marked as possibly overtaken by newer rows of its key
  */
 public record Delivery(
         String id,

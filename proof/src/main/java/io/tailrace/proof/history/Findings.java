@@ -4,16 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a history has shown.
+ * The result of comparing committed rows with their deliveries, dead letters and replays.
  *
- * @param committed rows in the table
- * @param delivered records where rows belong
- * @param deadLettered rows of which there was ever a dead letter
- * @param replayed dead letters that were sent on their way again
- * @param missing rows that are neither delivered nor dead letters nor rightly wait
- * @param duplicated records that no row accounts for: second ones, and those of rows that were never committed
- * @param orderViolations rows delivered out of their place
- * @param examples some of what is wrong, in words
+ * @param deadLettered rows that became a dead letter at least once
+ * @param missing rows that are not delivered, not dead letters, and not allowed to wait
+ * @param duplicated repeated records, and records of rows that were never committed
+ * @param examples descriptions of the first few violations
  */
 public record Findings(
         long committed,
@@ -29,12 +25,10 @@ public record Findings(
         examples = List.copyOf(examples);
     }
 
-    /** Nothing is wrong. */
     public boolean isClean() {
         return missing == 0 && duplicated == 0 && orderViolations == 0;
     }
 
-    /** Both together. */
     public Findings and(Findings other) {
         List<String> all = new ArrayList<>(examples);
         all.addAll(other.examples);

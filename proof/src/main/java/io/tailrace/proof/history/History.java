@@ -12,21 +12,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds what was seen against what was committed. Two laws:
+ * Checks that committed rows were delivered exactly once and in key order, allowing for dead letters and replays.
  *
  * <ol>
- *   <li><b>A row is in one place.</b> Deliveries and dead letters together, less those dead letters that were sent on their way again,
- *       are 1 in the end; 0 only of a row that rightly waits. Less is a row that is missing, more one that is doubled.
- *   <li><b>A key is in order.</b> Within a key and a topic both rise from record to record: the place that the record itself names, and
- *       the number that the row was committed with. Excepted are rows that say that they come late, which only a replayed one may say;
- *       those of one replay are in order among each other.
+ * <li><b>Exactly once.</b> For each row, deliveries plus dead letters minus replays must equal 1, or 0 if the row may
+ * still wait. Less means missing, more means duplicated.
+ * <li><b>Key order.</b> Within a topic and key, both the record's place and the row's commit number must ascend. Only
+ * replayed rows may be marked late. Late rows need to be ordered only within their replay.
  * </ol>
  *
- * <p>Told first all rows, then, in any order, what became of them; deliveries of one place in the order of reading. Not thread-safe.
+ * <p>Add all committed rows first, then their outcomes. Add the deliveries of a topic in reading order. Not
+ * thread-safe.
  */
 public final class History {
 
-    /** What was seen of a row. */
     private static final class Seen {
         private final Row row;
         private int delivered;
@@ -37,13 +36,12 @@ public final class History {
             this.row = row;
         }
 
-        /** Where it is now, in how many places. */
         private int places() {
             return delivered + deadLetters - replays;
         }
     }
 
-    /** Rows that stand in order among each other. */
+    /** A group of deliveries within which order is checked. */
     private record Line(String where, String key, @Nullable String replay) {}
 
     private final String name;
@@ -53,19 +51,17 @@ public final class History {
     private long madeUp;
     private long orderViolations;
 
-    /** @param name of what it is a history of, for the examples */
+    /** @param name the prefix of the examples, such as {@code event} */
     public History(String name) {
         this.name = name;
     }
 
-    /** The table has it. */
     public void committed(Row row) {
         if (rows.putIfAbsent(row.id(), new Seen(row)) != null) {
             throw new IllegalArgumentException("two committed rows with the id " + row.id());
         }
     }
 
-    /** A record of it stands where it belongs. */
     public void delivered(Delivery delivery) {
         Seen seen = known(delivery.id());
         if (seen == null) {
@@ -73,12 +69,11 @@ public final class History {
         }
         seen.delivered++;
         if (seen.delivered == 1) {
-            // The first one counts for the order; a second one is wrong for being there.
+            // Only the first delivery is checked for order. Later ones count as duplicates.
             deliveries.add(delivery);
         }
     }
 
-    /** It was given up: a dead letter of it was written. */
     public void deadLettered(String id) {
         Seen seen = known(id);
         if (seen != null) {
@@ -86,7 +81,6 @@ public final class History {
         }
     }
 
-    /** A dead letter of it was sent on its way again. */
     public void replayed(String id) {
         Seen seen = known(id);
         if (seen != null) {
@@ -159,13 +153,15 @@ public final class History {
                 continue;
             }
             if (delivery.late() && seen.replays == 0) {
-                violation(delivery, "says that it is late, and was never replayed");
+                violation(delivery, "is marked late but was never replayed");
             }
             Line line = new Line(delivery.where(), key, delivery.late() ? delivery.replay() : null);
             Delivery before = last.put(line, delivery);
             if (before != null && !isBehind(before, delivery)) {
-                violation(delivery, "comes behind " + before.id() + " with place " + before.place() + ", key " + key);
-                // What is furthest stays what the next one has to be behind.
+                violation(
+                        delivery,
+                        "was delivered after " + before.id() + " with place " + before.place() + ", key " + key);
+                // Keep comparing with the highest place so far.
                 last.put(line, before);
             }
         }
@@ -197,7 +193,7 @@ public final class History {
     }
 
     private static String describe(Seen seen) {
-        return "%s of key %s: %d times delivered, %d dead letters, %d replays"
+        return "%s of key %s: %d deliveries, %d dead letters, %d replays"
                 .formatted(seen.row.id(), seen.row.key(), seen.delivered, seen.deadLetters, seen.replays);
     }
 }

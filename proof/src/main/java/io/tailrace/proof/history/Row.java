@@ -3,11 +3,10 @@ package io.tailrace.proof.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row as its table has it.
+ * A committed row whose delivery is checked.
  *
- * @param id unique
- * @param key its ordering key; null if it stands in no order
- * @param number rises from one commit to the next within the key
- * @param mayWait whether it is right that it still waits in the end
+ * @param key the ordering key; null if the row is unordered
+ * @param number ascends in commit order within the key
+ * @param mayWait whether the row may be undelivered at the end of the run
  */
 public record Row(String id, @Nullable String key, long number, boolean mayWait) {}

@@ -1,6 +1,6 @@
 /**
- * The checker of histories: what was committed, against everything that a reader of committed records has seen of it, through retries,
- * dead letters and replays. Pure; knows no broker and no database.
+ * Compares committed rows with their deliveries, dead letters and replays, for the router's and executor's crash tests.
+ * Performs no I/O.
  */
 @NullMarked
 package io.tailrace.proof.history;

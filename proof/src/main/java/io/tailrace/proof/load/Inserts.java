@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Inserts the numbered events and commands of one writer with plain SQL, and returns their ids. Not thread-safe. */
 public final class Inserts {
 
-    /** The writer number for rows that a proof writes itself, beside its load. */
+    /** The writer number for rows that a crash test inserts outside its workload. */
     public static final int PROOF = 100;
 
     /** The delay of commands that never become due during a proof. */

@@ -4,15 +4,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The id of a row says who wrote it and as which one, so that a row is known wherever it turns up, and millions of them fit into bits.
+ * A row id that encodes the table, the writer and a sequence number. Any record can be traced to its writer, and
+ * millions of rows fit in a bit set.
  *
- * @param table events or commands
- * @param writer its number, from 0
- * @param number of the row among all of its writer, from 0; rises from one commit to the next
+ * @param writer the writer's number, from 0
+ * @param number the row's number within its writer, from 0; ascends in commit order
  */
 public record RowId(Table table, int writer, int number) {
 
-    /** Which table a row is in. */
     public enum Table {
         OUTBOX,
         COMMAND
@@ -22,12 +21,11 @@ public record RowId(Table table, int writer, int number) {
     private static final int TABLE_SHIFT = 16;
     private static final int WRITER_MASK = 0xffff;
 
-    /** As the database holds it. */
     public UUID uuid() {
         return new UUID(MARK | (long) table.ordinal() << TABLE_SHIFT | writer, number);
     }
 
-    /** Reads {@link #uuid}; empty when it is none of these. */
+    /** Decodes the result of {@link #uuid}. Empty for any other UUID. */
     public static Optional<RowId> of(UUID id) {
         long high = id.getMostSignificantBits();
         int table = (int) (high & 0xffffffffL) >>> TABLE_SHIFT;

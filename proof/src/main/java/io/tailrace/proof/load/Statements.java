@@ -14,18 +14,21 @@ import java.util.List;
 import java.util.Random;
 import org.postgresql.PGConnection;
 
-/** The statements of one writer, in whatever transaction is open. Each row takes the next number, whether it is committed or not. */
+/**
+ * Runs one writer's random statements in the caller's transaction. Each row takes the next number, even if it is rolled
+ * back.
+ */
 final class Statements {
 
-    /** What is read as one group of rows: a batch of the engine ends within it. */
+    /** Large enough that an engine batch ends inside the COPY. */
     private static final int LARGE_COPY = 10_000;
 
-    /** Among other statements a large one is rare, or there would be no others. */
+    /** Large copies are rare in the mixed workload, or they would use the whole allowance. */
     private static final int ONE_LARGE_IN = 25;
 
     private static final int ONE_LARGE_IN_COPIES = 3;
 
-    /** Most rows of a COPY that is not a large one: a page or some of them. */
+    /** Fills at most a few pages. */
     private static final int SMALL_COPY = 300;
 
     private static final int KEYS = 5;
@@ -33,8 +36,8 @@ final class Statements {
     private static final String COLUMNS = "(id, event_name, ordering_key, payload)";
 
     /**
-     * With every column that has a volatile default: only then does PostgreSQL write the rows of a page as one record of its log, and
-     * they share an LSN.
+     * Lists every column that has a volatile default. Only then does PostgreSQL write a page of rows as one WAL record,
+     * so that they share an LSN.
      */
     private static final String COPIED = "(id, event_name, ordering_key, payload, occurred_at)";
 
@@ -122,8 +125,8 @@ final class Statements {
     }
 
     /**
-     * Events that are messages. They leave no rows, so their ids are noted in the same transaction, in a table that nobody captures; and
-     * sometimes it all comes to nothing.
+     * Emits events as WAL messages, and sometimes rolls them back. They leave no outbox row, so the same transaction
+     * stores their ids in a table that is not captured.
      */
     private void emit(Connection connection) throws SQLException {
         int events = 1 + random.nextInt(random.nextInt(5) == 0 ? SMALL_COPY : 20);
@@ -143,7 +146,10 @@ final class Statements {
         }
     }
 
-    /** In this transaction or beside it, under a prefix that the engine listens to or another: none of them is a row. */
+    /**
+     * Emits a WAL message that must not become a record: transactional or not, with the heartbeat prefix or a foreign
+     * one.
+     */
     private void message(Connection connection) throws SQLException {
         boolean transactional = random.nextInt(4) > 0;
         String prefix = random.nextBoolean() ? "tailrace.heartbeat" : "somebody.else";
@@ -153,7 +159,10 @@ final class Statements {
         counts.add(Did.MESSAGES);
     }
 
-    /** A command, and sometimes its cancellation in the same transaction: two records, the second of a logical message. */
+    /**
+     * Inserts a command and sometimes cancels it in the same transaction. The cancellation is a second record, from a
+     * WAL message.
+     */
     private void command(Connection connection) throws SQLException {
         RowId row = take(Table.COMMAND);
         execute(

@@ -8,8 +8,8 @@ import java.sql.SQLException;
 import java.util.Random;
 
 /**
- * A writer of the engine's proof, with its own ordering keys. Its rows are numbered in commit order. If the reply to a commit is lost,
- * the tables tell the outcome at the end.
+ * Writes random transactions during the engine's crash test. Each writer has its own ordering keys and numbers its rows
+ * in commit order. If the reply to a commit is lost, the tables show the outcome at the end.
  */
 public final class Workload implements Writers.Writer {
 
@@ -20,7 +20,7 @@ public final class Workload implements Writers.Writer {
     private static final int LONGEST_PAUSE_MS = 15;
     private static final int IDLE_MS = 3;
 
-    /** What the writers count. */
+    /** The operations that the writers count. */
     enum Did {
         COMMITS,
         ROLLBACKS,

@@ -1,8 +1,8 @@
 package io.tailrace.proof.load;
 
-/** What the writers write. */
+/** The mix of statements that writers run during the engine's crash test. */
 public enum WorkloadKind {
-    /** Everything that is there, interleaved. */
+    /** All kinds of statements, interleaved. */
     MIXED,
     /** One row in each transaction. */
     SINGLE,

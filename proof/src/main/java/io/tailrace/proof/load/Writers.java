@@ -10,7 +10,10 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 
-/** Concurrent writer threads. They share an allowance of rows, so that parts that restart all the time can keep up. Thread-safe. */
+/**
+ * Runs the threads that insert rows during a crash test. They share an allowance of rows, because a fixed rate would
+ * overwhelm parts that restart constantly. Thread-safe.
+ */
 public final class Writers implements AutoCloseable {
 
     private static final int RECONNECT_MS = 50;

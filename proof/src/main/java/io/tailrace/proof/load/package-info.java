@@ -1,4 +1,4 @@
-/** The writers: overlapping transactions of every kind that PostgreSQL has, each row with a number of its own. */
+/** Generates the load of the crash tests: concurrent transactions of many kinds, with uniquely numbered rows. */
 @NullMarked
 package io.tailrace.proof.load;
 

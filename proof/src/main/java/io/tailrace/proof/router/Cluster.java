@@ -27,7 +27,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 
-/** What the proof does to the broker and asks of it. Not thread-safe. */
+/**
+ * Kafka admin operations for the router's crash test: changes topics, and inspects assignments and open transactions.
+ * Not thread-safe.
+ */
 final class Cluster {
 
     private static final int SMALL_BYTES = 2_500;
@@ -45,7 +48,7 @@ final class Cluster {
         this.admin = bed.admin;
     }
 
-    /** All that the router reads and writes; one destination takes small records only. */
+    /** Creates all topics that the router uses. One destination accepts only small records. */
     void createTopics() {
         List<TopicSpec> all = new ArrayList<>(catalog.router(List.of()));
         for (String segment : List.of(RouterSite.SHOP, RouterSite.SMALL, RouterSite.OLD, RouterSite.AWAY)) {
@@ -55,7 +58,6 @@ final class Cluster {
         set(RouterSite.topic(RouterSite.SMALL), SMALL_BYTES);
     }
 
-    /** That destination takes large ones too. */
     void mend() {
         set(RouterSite.topic(RouterSite.SMALL), config.topics().maxMessageBytes());
     }
@@ -68,7 +70,7 @@ final class Cluster {
         bed.createTopics(List.of(catalog.destination(RouterSite.topic(RouterSite.AWAY))));
     }
 
-    /** How many partitions of the router's topics an instance has. */
+    /** Counts the partitions assigned to a router instance. */
     int owned(String instance) {
         String group = config.namespace().routerApplicationId();
         return bed.members(group).stream()
@@ -79,14 +81,17 @@ final class Cluster {
                 .sum();
     }
 
-    /** Returns when an instance has some partitions, or others have none. */
+    /** Waits until one instance owns partitions and the second, unless its name is empty, owns none. */
     void awaitOwned(String instance, String nobody) {
         boolean moved =
                 Wait.until(bed.timeout, 20, () -> owned(instance) > 0 && (nobody.isEmpty() || owned(nobody) == 0));
-        bed.require(moved, "partitions have not gone to router " + instance);
+        bed.require(moved, "no partitions were reassigned to router " + instance);
     }
 
-    /** Whether records stand at a destination that are not committed and do not become so: whoever sent them stands still. */
+    /**
+     * Whether a destination has uncommitted records and its last stable offset does not advance, as when the producer
+     * is paused.
+     */
     boolean isTransactionOpen() {
         Map<TopicPartition, Long> committed = ends(IsolationLevel.READ_COMMITTED);
         List<TopicPartition> open = open(committed);

@@ -4,7 +4,7 @@ import io.tailrace.proof.load.Inserts;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** Inserts the events that the proof writes itself, at moments of its choice. Not thread-safe. */
+/** Inserts the events that the router's crash test needs at specific moments, outside its workload. Not thread-safe. */
 record Events(Connection connection, Inserts inserts) {
 
     /** Returns the event's id. */

@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Poison at the head of a hot key, many rows behind it, and what the other keys notice of that. */
+/** Measures the latency of other keys while failing rows block one key with a large backlog. */
 final class HotKey {
 
     private static final int ROWS_BEHIND = 1_000;
     private static final int OTHER_KEYS = 100;
 
-    /** One after the other at the head: each waits once before it is given up. */
+    /** Consecutive failing rows at the head of the key. Each is retried once and then becomes a dead letter. */
     private static final int POISONS = 2;
 
     private static final Duration MEASURED = Duration.ofMillis(2_000);
@@ -35,9 +35,9 @@ final class HotKey {
         this.bed = bed;
     }
 
-    /** Returns when all of it is delivered or has died. */
+    /** Returns after all rows are delivered or have become dead letters. */
     Latency measure() throws SQLException {
-        // Whatever comes first is slower than all that follows.
+        // Warm-up.
         others(MEASURED.dividedBy(3));
         Map<String, Long> before = others(MEASURED);
         List<String> hot = new ArrayList<>();
@@ -48,12 +48,12 @@ final class HotKey {
         Map<String, Long> during = others(MEASURED);
         boolean wasBlocked = sightings.of(Of.DELIVERED, hot).isEmpty()
                 && !sightings.of(Of.FAILED, hot).isEmpty();
-        // Who has no end is missing in the end; that is counted later.
+        // A timeout is ignored here: those rows are later counted as missing.
         sightings.await(Of.ENDED, hot);
         return new Latency(p99(before), p99(during), wasBlocked);
     }
 
-    /** One row after the other, each of another key; when each was committed. */
+    /** Commits single rows with rotating keys. Returns the {@link System#nanoTime} of each commit by row id. */
     private Map<String, Long> others(Duration length) throws SQLException {
         Map<String, Long> committed = new HashMap<>();
         long end = System.nanoTime() + length.toNanos();
@@ -68,7 +68,7 @@ final class HotKey {
     }
 
     private double p99(Map<String, Long> committed) {
-        bed.require(sightings.await(Of.DELIVERED, committed.keySet()), "other keys do not flow");
+        bed.require(sightings.await(Of.DELIVERED, committed.keySet()), "rows of other keys were not delivered");
         return Latency.p99Ms(sightings.of(Of.DELIVERED, committed.keySet()).stream()
                 .map(each -> each.atNanos() - committed.getOrDefault(each.id(), each.atNanos()))
                 .toList());

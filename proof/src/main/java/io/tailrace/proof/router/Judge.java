@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Holds what was read against the tables, in five histories: events at their destinations, at the second one if they have two, their
- * copies on the audit feed, commands that became due, and what they have done.
+ * Compares the records read during the router's crash test with the tables. Checks events at their destinations, legacy
+ * copies, audit copies, due commands and command effects.
  */
 final class Judge {
 
@@ -38,17 +38,17 @@ final class Judge {
         this.names = new Names(topics);
     }
 
-    /** Events, as their readers have met them. */
+    /** Checks the events at their destinations. */
     Findings events(Collection<String> replayed) {
         return events("event", replayed, topic -> names.isDestination(topic) && !topic.equals(topics.commands()));
     }
 
-    /** Each delivered event has its copy, and it alone. */
+    /** Checks that exactly the delivered events have an audit copy. */
     Findings audit(Collection<String> replayed) {
         return events("audit copy", replayed, names::isAudit);
     }
 
-    /** Each event that goes to two topics is in both, and no other one is in the second. */
+    /** Checks that exactly the delivered events with a legacy route are in the legacy topic. */
     Findings legacy(Collection<String> replayed) {
         return events("legacy copy", replayed, event -> event.name().equals(Names.SMALL), names::isLegacy);
     }
@@ -60,7 +60,7 @@ final class Judge {
     private Findings events(
             String name, Collection<String> replayed, Predicate<Stored.Event> isOne, Predicate<String> belongs) {
         History history = new History(name);
-        // What becomes of those is another history's.
+        // Dead letters and replays of excluded events are ignored.
         Set<String> others = new HashSet<>();
         for (Stored.Event event : stored.events()) {
             if (isOne.test(event)) {
@@ -82,7 +82,7 @@ final class Judge {
         return history.findings();
     }
 
-    /** Commands, as their executor was told that they are due: each once; one that comes before it is due is out of order. */
+    /** Checks that each due command was dispatched once. An early dispatch counts as an order violation. */
     Findings due(Clock clock) {
         History history = new History("due command");
         Map<String, Long> runAt = new HashMap<>();
@@ -106,9 +106,9 @@ final class Judge {
     }
 
     /**
-     * Commands, by what they have done. Their place is where they became due.
+     * Checks the effects of commands against the order of the command topic.
      *
-     * @param effects ids of rows, in the order of their effects
+     * @param effects command ids in the order of their effects
      */
     Findings commands(List<String> effects, Collection<String> replayed) {
         History history = new History("command");
@@ -127,10 +127,10 @@ final class Judge {
     }
 
     /**
-     * Whether there was something to judge.
+     * Counts the situations that the run must have covered.
      *
-     * @param effects ids of commands that were done
-     * @param unfinished replays, in words
+     * @param effects the ids of completed commands
+     * @param unfinished descriptions of incomplete replays
      */
     Evidence evidence(List<String> effects, List<String> unfinished) {
         Set<String> done = Set.copyOf(effects);
@@ -154,9 +154,9 @@ final class Judge {
     }
 
     /**
-     * Attempts that rows used beyond those that they fail by themselves: a row without a fault uses none, whatever is down.
+     * Returns, by row id, the attempts used beyond the planned failures. An outage must not cost an attempt.
      *
-     * @param excused rows that have used one more, rightly
+     * @param excused rows that may use one extra attempt
      */
     Map<String, Integer> burned(Set<String> excused) {
         Map<String, Integer> own = new HashMap<>();
@@ -171,7 +171,7 @@ final class Judge {
             boolean isNote = each.kind().filter(Kind.WAITING::equals).isPresent();
             boolean isLetter = each.topic().equals(topics.deadLetters(Topics.EVENTS)) && each.hasValue();
             int allowed = own.getOrDefault(each.id(), 0);
-            // Who dies without a fault has used at least one, whatever the letter says.
+            // A healthy row that became a dead letter counts as at least one attempt, regardless of its header.
             int used = isLetter && allowed == 0 ? Math.max(1, each.attempt()) : each.attempt();
             if ((isNote || isLetter) && used > allowed) {
                 burned.merge(each.id(), used - allowed, Math::max);

@@ -7,26 +7,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * From a commit in PostgreSQL until a reader of committed records has the row, p99 over all other keys.
+ * The p99 latency from commit to consumer of other keys, before and while a hot key is blocked.
  *
- * @param beforeMs while no key is blocked
- * @param duringMs while a hot key is
- * @param wasBlocked whether it was, all the while
+ * @param wasBlocked whether the hot key stayed blocked during the whole second measurement
  */
 record Latency(double beforeMs, double duringMs, boolean wasBlocked) {
 
-    /** Most by which a blocked key may slow down the others, on a machine that has other things to do, too. */
+    /** The tolerated slowdown, which allows for a busy machine. */
     static final double MOST_TIMES = 5;
 
-    /** The same where everything is fast. */
+    /** The tolerated absolute increase, for machines with a very low baseline. */
     static final double MOST_MORE_MS = 1_000;
 
-    /** Whether other keys have flowed on: they took at most {@link #MOST_TIMES} as long, or {@link #MOST_MORE_MS} longer. */
     boolean isFlat() {
         return duringMs <= Math.max(MOST_TIMES * beforeMs, beforeMs + MOST_MORE_MS);
     }
 
-    /** @param nanos at least one */
+    /** @param nanos must not be empty */
     static double p99Ms(Collection<Long> nanos) {
         double p99 =
                 Statistics.quantile(nanos.stream().mapToLong(Long::longValue).toArray(), 0.99);
@@ -36,11 +33,12 @@ record Latency(double beforeMs, double duringMs, boolean wasBlocked) {
     void addTo(Verdict verdict) {
         verdict.put("otherKeysP99Ms", new TreeMap<>(Map.of("before", beforeMs, "during", duringMs)));
         if (!wasBlocked) {
-            verdict.gap("The hot key was not blocked while the others were measured: nothing is proved of them.");
+            verdict.gap(
+                    "The hot key was not blocked during the whole measurement, so its effect on other keys is untested.");
         }
         if (!isFlat()) {
             verdict.gap(
-                    "Other keys waited beside the hot one: p99 %.1f ms, %.1f ms before. At most %.0f times, or %.0f ms more."
+                    "The blocked key delayed other keys: p99 %.1f ms, up from %.1f ms. Limit: %.0f times or %.0f ms more."
                             .formatted(duringMs, beforeMs, MOST_TIMES, MOST_MORE_MS));
         }
     }

@@ -9,8 +9,9 @@ import java.sql.SQLException;
 import java.util.Random;
 
 /**
- * A writer of the router's proof, with its own ordering keys, at a pace that one router keeps up with. Most rows are delivered at once.
- * Some fail at first, become dead letters or wait for a deleted topic; some are commands.
+ * Inserts random events and commands during the router's crash test, at a rate that one router can handle. Each writer
+ * has its own ordering keys. Most rows are delivered immediately. Some fail at first, become dead letters or wait for a
+ * deleted topic.
  */
 record Load(int number, Random random, Inserts inserts) implements Writers.Writer {
 
@@ -52,7 +53,7 @@ record Load(int number, Random random, Inserts inserts) implements Writers.Write
         } else if (choice < 164) {
             inserts.event(connection, Names.SMALL, key, random.nextInt(8) == 0);
         } else if (choice < 176) {
-            // Keys of their own: the others are to flow.
+            // Use separate keys, so that the deleted topic does not block other rows.
             inserts.event(connection, Names.AWAY, random.nextBoolean() ? "away/" + key : null, false);
         } else if (choice < 198) {
             command(connection, key);
@@ -63,7 +64,7 @@ record Load(int number, Random random, Inserts inserts) implements Writers.Write
         }
     }
 
-    /** Those of a key are due at once: only then is the order in which they become due that of their commits. */
+    /** Commands with a key are due immediately, so that they become due in commit order. */
     private void command(Connection connection, String key) throws SQLException {
         int choice = random.nextInt(20);
         if (choice < 10) {

@@ -5,25 +5,25 @@ import io.tailrace.proof.child.RouterSite;
 import java.util.List;
 import java.util.Set;
 
-/** What the proof calls events and commands, and what that means for them. */
+/** The event names and topics of the router's crash test, with the expected outcome for each name. */
 final class Names {
 
-    /** Delivered at once. */
+    /** Delivered immediately. */
     static final String SHOP = RouterSite.SHOP + ".placed";
 
-    /** Delivered at once, to two topics, unless it is large: then a dead letter and in neither, until both topics take it. */
+    /** Delivered to two topics. A large event reaches neither and becomes a dead letter, until the size limit is raised. */
     static final String SMALL = RouterSite.SMALL + ".noted";
 
-    /** Waits as long as its topic is away. */
+    /** Waits while its topic is deleted. */
     static final String AWAY = RouterSite.AWAY + ".sent";
 
-    /** A dead letter, until a rule knows it. */
+    /** Becomes a dead letter until a route is added. */
     static final String VOID = RouterSite.VOID + ".thing";
 
-    /** A dead letter for ever: no such name is one. */
+    /** Always becomes a dead letter, because the name is invalid. */
     static final String NO_NAME = "no name at all";
 
-    /** Starts the keys of rows that are delivered before their destination is deleted. */
+    /** Prefix of the keys of rows that are delivered before their destination is deleted. */
     static final String BEFORE_OUTAGE = "away/first/";
 
     private final Topics topics;
@@ -38,12 +38,12 @@ final class Names {
                 topics.commands());
     }
 
-    /** What has no rule before this deployment: fails first, and is delivered when it is tried again. */
+    /** Returns a name that has no route before this deployment. Its events fail once and succeed on the retry. */
     static String later(int deployment) {
         return RouterSite.LATER + deployment;
     }
 
-    /** How often a row of that name fails by itself before it is given up or succeeds. */
+    /** Returns how many attempts such an event is expected to fail. */
     static int failuresOfItsOwn(String name, boolean isLarge) {
         if (name.equals(VOID)) {
             return RouterSite.MAX_ATTEMPTS;
@@ -58,7 +58,6 @@ final class Names {
         return destinations.contains(topic);
     }
 
-    /** Whether rows go there that are to be at another destination as well. */
     boolean isLegacy(String topic) {
         return topic.equals(RouterSite.topic(RouterSite.OLD));
     }
@@ -71,7 +70,7 @@ final class Names {
         return topic.equals(topics.deadLetters(Topics.EVENTS)) || topic.equals(topics.deadLetters(Topics.COMMANDS));
     }
 
-    /** All that is read along from the beginning to the end; the topic that is away for a while is read by itself. */
+    /** Returns the topics that are read throughout the run. The temporarily deleted destination is read separately. */
     List<String> read() {
         return List.of(
                 RouterSite.topic(RouterSite.SHOP),

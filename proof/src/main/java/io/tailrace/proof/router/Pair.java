@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The two routers, numbered 0 and 1, and their current routes. Not thread-safe. */
+/** Starts, stops and reconfigures the two router JVMs of a crash test, numbered 0 and 1. Not thread-safe. */
 final class Pair {
 
     private static final String HEAP = "256m";
@@ -45,7 +45,7 @@ final class Pair {
     }
 
     Child get(int which) {
-        return Objects.requireNonNull(routers.get(which), () -> name(which) + " does not run");
+        return Objects.requireNonNull(routers.get(which), () -> name(which) + " is not running");
     }
 
     Collection<Child> running() {

@@ -32,7 +32,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The router's proof: kills and outages under load, a blocked hot key, a replay of all dead letters, then a check of every record. */
+/**
+ * Crash test of the router: injects kills and outages under load, blocks a hot key, replays all dead letters, then
+ * checks every record. The control run uses at-least-once mode, to show that the kills can cause duplicates.
+ */
 public final class RouterProof {
 
     /** The wait after the last row, in which a duplicate would arrive. */
@@ -91,14 +94,14 @@ public final class RouterProof {
         try (CommandExecutor executor = new CommandExecutor(bed.config, handlers, new SimpleMeterRegistry(), clock);
                 Sightings.Reader reader = sightings.read(names.read())) {
             executor.start();
-            bed.log("Two routers and an executor run");
+            bed.log("Started two routers and an executor");
             deleteDestination();
-            bed.log("A destination is deleted, and stays away");
+            bed.log("Deleted a destination topic for the duration of the kills");
             killUnderLoad(strikes);
             cluster.createAway();
             try (Sightings.Reader away = sightings.read(AWAY)) {
                 awaitEnds();
-                bed.log("All kills are over, the destination is back; now the hot key");
+                bed.log("Kills finished and destination recreated; testing a blocked hot key");
                 Latency latency = new HotKey(events, sightings, bed).measure();
                 pair.deploy(pair.routes().asMended());
                 Wait.millis(LIMIT_NOTICED_MS);
@@ -109,7 +112,7 @@ public final class RouterProof {
                 Wait.millis(QUIET_MS);
                 away.finish();
                 reader.finish();
-                bed.log("Everything is counted");
+                bed.log("Checking the results");
                 return judge(strikes.excused(), latency).verdict(settings.seed(), kills);
             }
         }
@@ -123,7 +126,7 @@ public final class RouterProof {
         }
         events.commit();
         try (Sightings.Reader reader = sightings.read(AWAY)) {
-            bed.require(sightings.await(Of.DELIVERED, ids), "no row is delivered");
+            bed.require(sightings.await(Of.DELIVERED, ids), "the first rows were not delivered");
             reader.finish();
         }
         pair.running().forEach(Child::mark);
@@ -142,7 +145,7 @@ public final class RouterProof {
                     bed.broker.process().pause();
                     Wait.millis(BROKER_PAUSE_MS);
                     bed.broker.process().resume();
-                    bed.log("The broker has stood still");
+                    bed.log("Broker resumed after a pause");
                     // The next kill hits the replayed rows on their way. Large ones get through, others fail again.
                     cluster.mend();
                     replays.replayAll(Topics.EVENTS);
@@ -169,27 +172,27 @@ public final class RouterProof {
         if (sightings.await(Of.DELIVERED, valid)) {
             Wait.until(bed.timeout, 100, () -> replays.deadLetters(channel) >= rows.size() - valid.size());
         } else {
-            bed.print("Not all that was replayed is delivered within %d s".formatted(bed.timeout.toSeconds()));
+            bed.print("Some replayed rows were not delivered within %d s".formatted(bed.timeout.toSeconds()));
         }
     }
 
-    /** A timeout does not end the run: the judge counts those rows as missing. */
+    /** Waits until every due row is delivered or a dead letter. Rows that time out are later counted as missing. */
     private void awaitEnds() throws SQLException {
         List<String> ids = Stored.read(bed.sql).mustEnd();
         if (!sightings.await(Of.ENDED, ids) || !Wait.until(bed.timeout, 100, () -> bed.pendingCommands() == 0)) {
             int nowhere = ids.size() - sightings.of(Of.ENDED, ids).size();
-            bed.print("Not all rows have come to an end within %d s; %d are nowhere"
+            bed.print("Rows did not finish within %d s; %d are neither delivered nor dead letters"
                     .formatted(bed.timeout.toSeconds(), nowhere));
         }
     }
 
     private RouterResult judge(Set<String> excused, Latency latency) throws SQLException {
-        Judge judge = new Judge(Stored.read(bed.sql), sightings.all(), bed.config.topicNames());
+        Judge checker = new Judge(Stored.read(bed.sql), sightings.all(), bed.config.topicNames());
         List<String> replayed = replays.ids(Topics.EVENTS);
         List<String> effects = bed.sql.texts("SELECT command_id FROM proof_effect ORDER BY n");
-        Findings rows = judge.events(replayed).and(judge.commands(effects, replays.ids(Topics.COMMANDS)));
-        Findings copies = judge.audit(replayed).and(judge.legacy(replayed)).and(judge.due(clock));
+        Findings rows = checker.events(replayed).and(checker.commands(effects, replays.ids(Topics.COMMANDS)));
+        Findings copies = checker.audit(replayed).and(checker.legacy(replayed)).and(checker.due(clock));
         return new RouterResult(
-                rows, copies, judge.burned(excused), latency, judge.evidence(effects, replays.unfinished()));
+                rows, copies, checker.burned(excused), latency, checker.evidence(effects, replays.unfinished()));
     }
 }

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the judge found in a run.
+ * The findings of the router's crash test, before they are formatted for output.
  *
  * @param rows events at their destinations, and commands by their effects
  * @param copies records on the audit feed, the legacy topic and the command topic
- * @param burned attempts by row id
+ * @param burned unexpected attempts by row id
  */
 record RouterResult(Findings rows, Findings copies, Map<String, Integer> burned, Latency latency, Evidence evidence) {
 
@@ -28,15 +28,17 @@ record RouterResult(Findings rows, Findings copies, Map<String, Integer> burned,
 
         void addTo(Verdict verdict) {
             unfinished.forEach(verdict::gap);
-            verdict.expect("late", late, "No row was delivered late: nothing is proved of the order of replays.");
+            verdict.expect("late", late, "No row was delivered late, so the order of replays is untested.");
             verdict.expect(
-                    "commandsOverLanes", overLanes, "No command went over a lane: nothing is proved of their order.");
+                    "commandsOverLanes",
+                    overLanes,
+                    "No command succeeded on a retry, so the order of retries is untested.");
             verdict.expect(
                     "waitedForDestination",
                     away,
-                    "No row waited for the destination that was away: nothing is proved of outages.");
+                    "No row waited for the destination while it was deleted, so outages are untested.");
             verdict.expect(
-                    "inTwoTopics", inTwoTopics, "No row went to two topics: nothing is proved of version transitions.");
+                    "inTwoTopics", inTwoTopics, "No row went to two topics, so version transitions are untested.");
         }
     }
 
@@ -46,8 +48,9 @@ record RouterResult(Findings rows, Findings copies, Map<String, Integer> burned,
         verdict.put("rowsCommitted", rows.committed());
         verdict.put("rowsRead", rows.delivered());
         verdict.violations(rows.and(copies));
-        verdict.expect("deadLettered", rows.deadLettered(), "No row died: nothing is proved of dead letters.");
-        verdict.expect("replayed", rows.replayed(), "No dead letter was replayed: nothing is proved of replays.");
+        verdict.expect(
+                "deadLettered", rows.deadLettered(), "No row became a dead letter, so dead letters are untested.");
+        verdict.expect("replayed", rows.replayed(), "No dead letter was replayed, so replays are untested.");
         evidence.addTo(verdict);
         verdict.attemptsBurned(burned);
         latency.addTo(verdict);

@@ -11,17 +11,15 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A committed record as a reader has met it; only what is asked of it later, since there are many.
+ * A committed Kafka record, reduced to the fields that the router's crash test checks.
  *
- * @param offset where it stands in its partition
- * @param id of its row
- * @param seq what it names as its place; null if it names none
- * @param attempt as its headers have it, 0 if they have none
- * @param notBefore what it waits for, in milliseconds since the epoch; 0 if it waits for no instant
- * @param replay that has brought it back; null if none has
- * @param late whether it says so
- * @param hasValue whether it is no tombstone
- * @param atNanos when it was met, by {@link System#nanoTime}
+ * @param id the row's id
+ * @param seq the row's place within its key; null without the header
+ * @param attempt 0 without the header
+ * @param notBefore the retry time in milliseconds since the epoch; 0 without the header
+ * @param replay the replay's id; null if the row was not replayed
+ * @param hasValue false for a tombstone
+ * @param atNanos the {@link System#nanoTime} at which the record was read
  */
 record Sighting(
         String topic,

@@ -14,10 +14,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** All records read so far, in reading order. Thread-safe. */
+/** Reads the router's output topics in the background and keeps all records in reading order. Thread-safe. */
 final class Sightings {
 
-    /** What a record says about its row. */
+    /** The state of a row that a record indicates. */
     enum Of {
         DELIVERED,
         /** The row failed and waits for a retry. */
@@ -89,7 +89,7 @@ final class Sightings {
         return List.copyOf(all);
     }
 
-    /** The last sighting of each of these rows that has one. */
+    /** Returns the latest record in this state for each of the rows that has one. */
     List<Sighting> of(Of what, Collection<String> ids) {
         return ids.stream()
                 .flatMap(id -> Stream.ofNullable(last.get(new Key(what, id))))

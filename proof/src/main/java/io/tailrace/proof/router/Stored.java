@@ -9,12 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the tables hold in the end.
- *
- * @param events the outbox
- * @param commands the command table
- */
+/** The contents of the outbox and the command table at the end of the router's crash test. */
 record Stored(List<Event> events, List<Command> commands) {
 
     /** A row of the outbox. */
@@ -24,7 +19,6 @@ record Stored(List<Event> events, List<Command> commands) {
             return new Row(id, key, RowId.numberOf(id), false);
         }
 
-        /** How often it fails by itself. */
         int failuresOfItsOwn() {
             return Names.failuresOfItsOwn(name, large);
         }
@@ -34,9 +28,8 @@ record Stored(List<Event> events, List<Command> commands) {
      * A row of the command table.
      *
      * @param runAt milliseconds since the epoch
-     * @param due whether that has come
-     * @param attempts that were used
-     * @param fails how often it was told to fail
+     * @param due whether the command becomes due during the run
+     * @param fails the number of scripted failures
      */
     record Command(String id, @Nullable String key, long runAt, boolean due, int attempts, int fails) {
 
@@ -61,7 +54,7 @@ record Stored(List<Event> events, List<Command> commands) {
                 row.getString(1), row.getString(2), row.getLong(3), row.getBoolean(4), row.getInt(5), row.getInt(6));
     }
 
-    /** All that must end: be delivered, or die. */
+    /** Returns the ids of the rows that must be delivered or become dead letters. */
     List<String> mustEnd() {
         List<String> ids = new ArrayList<>(events.stream().map(Event::id).toList());
         commands.stream().filter(Command::due).map(Command::id).forEach(ids::add);

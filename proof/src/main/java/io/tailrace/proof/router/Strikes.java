@@ -21,9 +21,11 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Kills a router, each time at one point. Before each, rows are written that no rule knows yet, with followers on their keys: they fail, and
- * wait. Then the routes that know them are deployed, so that they are delivered when they are tried again, by whoever lives then.
- * Not thread-safe.
+ * Kills one of two routers at a chosen point while rows wait for a retry.
+ *
+ * <p>Before each kill it writes events that have no route yet, followed by more rows of their keys. It then deploys the
+ * route, so that the retry succeeds on whichever router owns the key. A kill point counts only if it was observed. Not
+ * thread-safe.
  */
 final class Strikes {
 
@@ -45,7 +47,7 @@ final class Strikes {
     private static final int LONGEST_PAUSE_MS = 500;
     private static final int MOST_LOOKS = 200;
 
-    /** Long enough for two rebalances: one router goes and is given up, and comes back. */
+    /** Long enough for two rebalances: one after a router's session expires, and one after it rejoins. */
     private static final Duration LONG_WAIT = Site.SESSION.multipliedBy(4);
 
     private final Testbed bed;
@@ -78,7 +80,7 @@ final class Strikes {
         this.deck = Deck.of(EnumSet.allOf(Point.class), random);
     }
 
-    /** Strikes once; returns when both run again, and says where the router was. */
+    /** Kills one router and waits until both run again. Returns the point that was actually hit. */
     Point strike() throws SQLException {
         int victim = victim();
         Point wanted = deck.draw();
@@ -90,7 +92,10 @@ final class Strikes {
         return there;
     }
 
-    /** Rows that were tried again before the rule that knows them was deployed, because this machine was slow: given up rightly. */
+    /**
+     * Returns the rows whose retry was due before their route was deployed. On a slow machine they correctly become
+     * dead letters.
+     */
     Set<String> excused() {
         return Set.copyOf(excused);
     }
@@ -114,7 +119,7 @@ final class Strikes {
         return Point.RANDOM;
     }
 
-    /** Alive for nobody but the broker when it is killed. */
+    /** Pauses the router inside a transaction, then kills it. */
     private Point openTransaction(int victim) throws SQLException {
         List<String> failing = writeFailing();
         boolean isOpen = stopWithAnOpenTransaction(victim);
@@ -126,7 +131,7 @@ final class Strikes {
 
     private boolean stopWithAnOpenTransaction(int victim) {
         if (settings.isControl()) {
-            // It has none.
+            // At-least-once mode uses no transactions.
             Wait.millis(random.nextInt(LONGEST_PAUSE_MS));
             return false;
         }
@@ -138,7 +143,8 @@ final class Strikes {
             pair.get(victim).resume();
             Wait.millis(random.nextInt(50));
         }
-        throw new ProofStuck(pair.name(victim) + " was never met with an open transaction; do rows flow?");
+        throw new ProofStuck(
+                pair.name(victim) + " was never seen with an open transaction; check that rows are being routed");
     }
 
     private Point pastDelay(int victim) throws SQLException {
@@ -152,7 +158,6 @@ final class Strikes {
         return Point.PAST_DELAY;
     }
 
-    /** It goes while rows wait, the other takes them over, it comes back and takes its share: all of that in one wait. */
     private Point midDelay(int victim) throws SQLException {
         int other = 1 - victim;
         pair.deploy(pair.routes().waiting(LONG_WAIT));
@@ -183,7 +188,10 @@ final class Strikes {
         return hasStarted ? Point.RANDOM : Point.STARTING;
     }
 
-    /** Some keys, each with a row that the next deployment knows, and two behind it; the ids of the first ones. */
+    /**
+     * For several keys, writes a row that only the next deployment can route, and two more rows. Returns the ids of the
+     * failing rows.
+     */
     private List<String> writeFailing() throws SQLException {
         int deployment = pair.routes().deployment() + 1;
         List<String> failing = new ArrayList<>();
@@ -198,7 +206,7 @@ final class Strikes {
     }
 
     private List<Sighting> awaitFailed(List<String> failing) {
-        bed.require(sightings.await(Of.FAILED, failing), "rows that must fail are not shown to wait");
+        bed.require(sightings.await(Of.FAILED, failing), "rows without a route did not reach the retry topic");
         return sightings.of(Of.FAILED, failing);
     }
 
@@ -210,7 +218,7 @@ final class Strikes {
                 .forEach(note -> excused.add(note.id()));
     }
 
-    /** One that has partitions: only it has rows that wait. */
+    /** Chooses a router that owns partitions, because only such a router has waiting rows. */
     private int victim() {
         int first = random.nextInt(2);
         return cluster.owned(pair.name(first)) > 0 ? first : 1 - first;

@@ -13,24 +13,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The short run: each point once. */
+/** A short run of the executor's crash test that hits each kill point once. */
 class CommandsProofTest {
 
-    /** Kept when something was found. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
     @Test
     @Tag("ci")
-    void everyCommandHasItsEffectOnceInOrderAndInTime() throws Exception {
+    void commandsTakeEffectOnceInOrderAndNotEarly() throws Exception {
         Verdict verdict = run(Integer.getInteger("tailrace.kills", 8), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
     }
 
-    /** What a handler has done over a connection of its own when its executor dies is done again. */
+    /** An effect written over a separate connection is repeated after the executor crashes. */
     @Test
     @Tag("long")
-    void effectsBesideTheTransactionAreDoubledAndTheProofSaysSo() throws Exception {
+    void detectsDuplicateEffectsOutsideTransaction() throws Exception {
         Verdict verdict = run(8, Guarantee.AT_LEAST_ONCE);
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("duplicated")).isPositive();

@@ -21,7 +21,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Each kind of wrong is seen, and what is right is not taken for it. */
+/** Tests that the executor's crash test detects each kind of violation and accepts correct runs. */
 class JudgeTest {
 
     private static final Job REJECTED = new Job(0, 0, 0, End.REJECTED);
@@ -36,7 +36,7 @@ class JudgeTest {
     private final List<String> replayed = new ArrayList<>();
 
     @Test
-    void whatIsRightIsClean() {
+    void correctRunIsClean() {
         done(command("key", Status.COMPLETED, Job.WELL));
         done(command(null, Status.COMPLETED, new Job(0, 0, 2, End.WELL), 2));
         command("key", Status.CANCELLED, Job.WELL);
@@ -54,32 +54,32 @@ class JudgeTest {
     }
 
     @Test
-    void aCommandWithoutAnEffectIsMissing() {
+    void commandWithoutEffectIsMissing() {
         command("key", Status.COMPLETED, Job.WELL);
         command("key", Status.PENDING, Job.WELL);
         assertThat(judge().effects().missing()).isEqualTo(2);
     }
 
     @Test
-    void aDeadOneWithoutADeadLetterIsMissing() {
+    void deadCommandWithoutDeadLetterIsMissing() {
         command("key", Status.DEAD, REJECTED, 1);
         assertThat(judge().effects().missing()).isEqualTo(1);
     }
 
     @Test
-    void aDeadOneWhoseLetterIsGoneIsMissing() {
+    void deadCommandWithDeletedDeadLetterIsMissing() {
         deaths.put(command("key", Status.DEAD, REJECTED, 1), 1);
         assertThat(judge().effects().missing()).isEqualTo(1);
     }
 
     @Test
-    void oneThatWaitsWithItsEffectIsMissing() {
+    void pendingCommandWithEffectIsMissing() {
         done(command("key", Status.PENDING, Job.WELL));
         assertThat(judge().effects().missing()).isEqualTo(1);
     }
 
     @Test
-    void aSecondEffectIsDoubled() {
+    void secondEffectIsDuplicate() {
         String id = command("key", Status.COMPLETED, Job.WELL);
         done(id);
         done(id);
@@ -88,19 +88,19 @@ class JudgeTest {
     }
 
     @Test
-    void anEffectOfACommandThatWasNeverCommittedIsDoubled() {
+    void effectOfUncommittedCommandIsDuplicate() {
         effects.add(new Effect("nobody's", RUN_AT));
         assertThat(judge().effects().duplicated()).isEqualTo(1);
     }
 
     @Test
-    void anEffectOfACancelledOneIsDoubled() {
+    void effectOfCancelledCommandIsDuplicate() {
         done(command("key", Status.CANCELLED, Job.WELL));
         assertThat(judge().effects().duplicated()).isEqualTo(1);
     }
 
     @Test
-    void anEffectOfADeadOneIsDoubled() {
+    void effectOfDeadCommandIsDuplicate() {
         String id = command("key", Status.DEAD, REJECTED, 1);
         dead(id);
         done(id);
@@ -108,7 +108,7 @@ class JudgeTest {
     }
 
     @Test
-    void aDeadLetterOfOneThatIsDoneIsDoubled() {
+    void deadLetterOfCompletedCommandIsDuplicate() {
         String id = command("key", Status.COMPLETED, REJECTED);
         deaths.put(id, 1);
         replayed.add(id);
@@ -118,7 +118,7 @@ class JudgeTest {
     }
 
     @Test
-    void effectsOfAKeyAreInTheOrderOfTheirPlaces() {
+    void effectsOfKeyMustFollowDispatchOrder() {
         String first = command("key", Status.COMPLETED, Job.WELL);
         String second = command("key", Status.COMPLETED, Job.WELL);
         done(second);
@@ -128,7 +128,7 @@ class JudgeTest {
     }
 
     @Test
-    void effectsWithoutAKeyAreInNoOrder() {
+    void effectsWithoutKeyAreUnordered() {
         String first = command(null, Status.COMPLETED, Job.WELL);
         done(command(null, Status.COMPLETED, Job.WELL));
         done(first);
@@ -136,7 +136,7 @@ class JudgeTest {
     }
 
     @Test
-    void placesOfAKeyThatIsDueAtOnceAreInTheOrderOfItsCommits() {
+    void immediateCommandsMustFollowCommitOrder() {
         String first = command("now/1", Status.COMPLETED, Job.WELL);
         String second = command("now/1", Status.COMPLETED, Job.WELL);
         places.put(first, new Place(0, 12));
@@ -147,7 +147,7 @@ class JudgeTest {
     }
 
     @Test
-    void onlyAReplayedOneMayComeLate() {
+    void onlyReplayedCommandMayBeLate() {
         String first = command("key", Status.COMPLETED, REJECTED);
         done(command("key", Status.COMPLETED, Job.WELL));
         done(first);
@@ -158,13 +158,13 @@ class JudgeTest {
     }
 
     @Test
-    void anEffectBeforeItsTimeIsEarly() {
+    void effectBeforeDueTimeIsEarly() {
         effects.add(new Effect(command("key", Status.COMPLETED, Job.WELL), RUN_AT - 1));
         assertThat(judge().early()).hasSize(1);
     }
 
     @Test
-    void anAttemptThatNoHandlerHasReturnedIsBurned() {
+    void attemptsMustMatchHandlerFailures() {
         String id = command("key", Status.COMPLETED, new Job(0, 0, 1, End.WELL), 2);
         String fewer = command("key", Status.COMPLETED, new Job(0, 0, 1, End.WELL), 0);
         command("key", Status.DEAD, new Job(0, 0, 0, End.EXHAUSTED), ExecutorSite.MAX_ATTEMPTS);
@@ -173,7 +173,7 @@ class JudgeTest {
     }
 
     @Test
-    void oneWithoutAFaultThatHasDiedHasBurnedItsAttempts() {
+    void deadLetterOfHealthyCommandCountsAsUnexpectedAttempt() {
         String id = command("key", Status.COMPLETED, Job.WELL);
         deaths.put(id, 1);
         assertThat(judge().burned(Map.of())).containsOnlyKeys(id);
@@ -181,7 +181,7 @@ class JudgeTest {
     }
 
     @Test
-    void latenessIsFromWhenItWasDueUntilItsEffect() {
+    void measuresLatenessFromDueTimeToEffect() {
         for (int i = 1; i <= 200; i++) {
             effects.add(new Effect(command(null, Status.COMPLETED, Job.WELL), RUN_AT + i * 1_000L));
         }
@@ -190,7 +190,7 @@ class JudgeTest {
     }
 
     @Test
-    void whatNothingWasHeldToIsNamed() {
+    void reportsCoverageGaps() {
         Judge.Observed nothing = new Judge.Observed(0, 0, 0, 0, List.of("A replay ended."));
         assertThat(gaps(nothing)).hasSize(9).contains("A replay ended.");
         done(command("key", Status.COMPLETED, new Job(0, 0, 1, End.WELL), 1));
@@ -245,7 +245,7 @@ class JudgeTest {
     }
 
     @Test
-    void theVerdictHasTheReleasedKeysAndFailsOnALoss() {
+    void resultHasReleasedKeysAndFailsOnLoss() {
         command("key", Status.COMPLETED, Job.WELL);
         Verdict verdict = new Verdict(1, new EnumCounts<>(Strikes.Point.class));
         judge().addChecks(verdict, Map.of(), Set.of());

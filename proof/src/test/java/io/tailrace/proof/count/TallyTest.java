@@ -9,7 +9,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The count sees each kind of wrong, and only that. */
+/** Tests that the engine's crash test counts each kind of violation separately. */
 class TallyTest {
 
     private final Tally tally = new Tally();
@@ -24,7 +24,7 @@ class TallyTest {
     }
 
     @Test
-    void allOnceAndInOrderIsClean() {
+    void completeOrderedDeliveryIsClean() {
         read(0, 5, 10);
         read(command(), Of.ROW);
         read(command(), Of.CANCELLATION);
@@ -34,7 +34,7 @@ class TallyTest {
     }
 
     @Test
-    void whatIsMissingIsCountedAndNamed() {
+    void reportsMissingRowsWithExamples() {
         read(0, 10);
         read(command(), Of.ROW);
         assertThat(tally.counts().missing()).isEqualTo(2);
@@ -46,7 +46,7 @@ class TallyTest {
     }
 
     @Test
-    void aSecondRecordOfARowIsDoubledAndNothingElse() {
+    void repeatedRecordCountsOnlyAsDuplicate() {
         read(0, 5, 0, 10, 5);
         assertThat(tally.counts().duplicated()).isEqualTo(2);
         assertThat(tally.counts().orderViolations()).isZero();
@@ -54,7 +54,7 @@ class TallyTest {
     }
 
     @Test
-    void aRowBehindALaterOneOfItsKeyIsOutOfOrder() {
+    void overtakenRowIsOutOfOrder() {
         read(0, 10, 5);
         assertThat(tally.counts().orderViolations()).isEqualTo(1);
         tally.read(row(0).uuid().toString(), Of.ROW, "another key", "there");
@@ -62,14 +62,14 @@ class TallyTest {
     }
 
     @Test
-    void aCancellationBeforeItsCommandIsOutOfOrder() {
+    void cancellationBeforeCommandIsOutOfOrder() {
         read(command(), Of.CANCELLATION);
         read(command(), Of.ROW);
         assertThat(tally.counts().orderViolations()).isEqualTo(1);
     }
 
     @Test
-    void aRecordOfARowThatWasRolledBackIsAPhantom() {
+    void recordOfUncommittedRowIsPhantom() {
         read(7);
         tally.read(UUID.randomUUID().toString(), Of.ROW, "key", "there");
         tally.read("no id", Of.ROW, "key", "there");

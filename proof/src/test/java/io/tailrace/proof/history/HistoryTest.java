@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The checker sees each kind of wrong, and only that. */
+/** Tests the exactly-once and key-order rules with dead letters and replays. */
 class HistoryTest {
 
     private static final String TOPIC = "there";
@@ -26,13 +26,13 @@ class HistoryTest {
     }
 
     @Test
-    void everyRowInItsPlaceIsClean() {
+    void completeOrderedDeliveryIsClean() {
         deliverAllBut();
         assertThat(history.findings()).isEqualTo(new Findings(10, 9, 0, 0, 0, 0, 0, List.of()));
     }
 
     @Test
-    void aRowThatIsNowhereIsMissing() {
+    void undeliveredRowIsMissing() {
         deliverAllBut("a3");
         assertThat(history.findings().missing()).isEqualTo(1);
         assertThat(history.findings().examples()).singleElement().asString().contains("missing", "a3");
@@ -41,7 +41,7 @@ class HistoryTest {
     }
 
     @Test
-    void aDeadLetterIsAPlaceToBe() {
+    void deadLetterIsNotMissing() {
         deliverAllBut("a3");
         history.deadLettered("a3");
         assertThat(history.findings().isClean()).isTrue();
@@ -49,7 +49,7 @@ class HistoryTest {
     }
 
     @Test
-    void aReplayedRowThatIsNotDeliveredIsMissing() {
+    void undeliveredReplayIsMissing() {
         deliverAllBut("a3");
         history.deadLettered("a3");
         history.replayed("a3");
@@ -57,7 +57,7 @@ class HistoryTest {
     }
 
     @Test
-    void aReplayedRowThatIsGivenUpAgainIsADeadLetterAgain() {
+    void replayedRowMayBecomeDeadLetterAgain() {
         deliverAllBut("a3");
         history.deadLettered("a3");
         history.replayed("a3");
@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void aSecondRecordIsDoubledAndNothingElse() {
+    void repeatedRecordCountsOnlyAsDuplicate() {
         deliverAllBut();
         history.delivered(delivery("a2", 2));
         assertThat(history.findings().duplicated()).isEqualTo(1);
@@ -77,14 +77,14 @@ class HistoryTest {
     }
 
     @Test
-    void aDeadLetterOfADeliveredRowIsDoubled() {
+    void deadLetterOfDeliveredRowIsDuplicate() {
         deliverAllBut();
         history.deadLettered("a2");
         assertThat(history.findings().duplicated()).isEqualTo(1);
     }
 
     @Test
-    void aSecondDeadLetterIsDoubled() {
+    void secondDeadLetterIsDuplicate() {
         deliverAllBut("a2");
         history.deadLettered("a2");
         history.deadLettered("a2");
@@ -92,7 +92,7 @@ class HistoryTest {
     }
 
     @Test
-    void aSecondReplayOfADeadLetterIsDoubledWhenBothArrive() {
+    void deliveryByTwoReplaysIsDuplicate() {
         deliverAllBut("a2");
         history.deadLettered("a2");
         history.replayed("a2");
@@ -102,14 +102,14 @@ class HistoryTest {
     }
 
     @Test
-    void whatWaitsAndIsDeliveredIsFine() {
+    void rowAllowedToWaitMayBeDelivered() {
         deliverAllBut();
         history.delivered(delivery("ahead", 1));
         assertThat(history.findings().isClean()).isTrue();
     }
 
     @Test
-    void aRecordThatNobodyCommittedIsDoubled() {
+    void uncommittedRecordIsDuplicate() {
         deliverAllBut();
         history.delivered(delivery("made up", 7));
         history.deadLettered("made up too");
@@ -117,25 +117,25 @@ class HistoryTest {
     }
 
     @Test
-    void aRowBehindALaterOneOfItsKeyIsOutOfOrder() {
+    void overtakenRowIsOutOfOrder() {
         deliverAllBut("a2", "a3");
         history.delivered(delivery("a3", 3));
         history.delivered(delivery("a2", 2));
-        // Behind a4, which has come before them, are both.
+        // Both rows were overtaken by a4.
         assertThat(history.findings().orderViolations()).isEqualTo(2);
         assertThat(history.findings().missing()).isZero();
         assertThat(history.findings().duplicated()).isZero();
     }
 
     @Test
-    void anotherTopicAnotherOrder() {
+    void checksOrderPerTopic() {
         deliverAllBut("a2");
         history.delivered(new Delivery("a2", "elsewhere", new Place(0, 2), null, false));
         assertThat(history.findings().isClean()).isTrue();
     }
 
     @Test
-    void aPlaceThatDoesNotRiseIsOutOfOrderWhateverTheNumbersSay() {
+    void placesMustAscend() {
         deliverAllBut("a3", "a4");
         history.delivered(delivery("a3", 2));
         history.delivered(delivery("a4", 9));
@@ -143,7 +143,7 @@ class HistoryTest {
     }
 
     @Test
-    void numbersThatDoNotRiseAreOutOfOrderWhateverThePlacesSay() {
+    void commitNumbersMustAscend() {
         deliverAllBut("a3", "a4");
         history.delivered(delivery("a4", 3));
         history.delivered(delivery("a3", 4));
@@ -151,14 +151,14 @@ class HistoryTest {
     }
 
     @Test
-    void aRecordWithoutAPlaceIsOutOfOrder() {
+    void recordWithoutPlaceIsOutOfOrder() {
         deliverAllBut("a4");
         history.delivered(new Delivery("a4", TOPIC, null, null, false));
         assertThat(history.findings().orderViolations()).isEqualTo(1);
     }
 
     @Test
-    void aReplayedRowMayComeLateAndMovesNobody() {
+    void replayedRowMayBeLate() {
         deliverAllBut("a1", "a4");
         history.deadLettered("a1");
         history.replayed("a1");
@@ -168,7 +168,7 @@ class HistoryTest {
     }
 
     @Test
-    void aReplayedRowThatDoesNotSayThatItIsLateMustBeInOrder() {
+    void replayedRowWithoutLateMarkMustBeInOrder() {
         deliverAllBut("a1");
         history.deadLettered("a1");
         history.replayed("a1");
@@ -177,14 +177,14 @@ class HistoryTest {
     }
 
     @Test
-    void whoWasNeverReplayedCannotBeLate() {
+    void lateMarkWithoutReplayIsViolation() {
         deliverAllBut("a1");
         history.delivered(late("a1", 1, "replay"));
         assertThat(history.findings().orderViolations()).isEqualTo(1);
     }
 
     @Test
-    void rowsOfOneReplayAreInOrderAmongEachOther() {
+    void rowsOfOneReplayMustBeInOrder() {
         deliverAllBut("a1", "a2");
         for (String id : new String[] {"a1", "a2"}) {
             history.deadLettered(id);
@@ -196,7 +196,7 @@ class HistoryTest {
     }
 
     @Test
-    void rowsOfTwoReplaysAreNot() {
+    void rowsOfDifferentReplaysAreUnordered() {
         deliverAllBut("a1", "a2");
         for (String id : new String[] {"a1", "a2"}) {
             history.deadLettered(id);

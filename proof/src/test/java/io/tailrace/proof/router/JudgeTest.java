@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a record stands for, and which attempts are a row's own. */
+/** Tests how the router's crash test classifies records and counts unexpected attempts. */
 class JudgeTest {
 
     private static final Topics TOPICS = new Topics(new Namespace("proof"));
@@ -32,7 +32,7 @@ class JudgeTest {
     private int rows;
 
     @Test
-    void aRowWithoutAFaultMayUseNoAttempt() {
+    void healthyRowMustUseNoAttempt() {
         String well = event(Names.SHOP, false);
         String away = event(Names.AWAY, false);
         seen(RETRY, well, Kind.WAITING, 0);
@@ -42,13 +42,13 @@ class JudgeTest {
     }
 
     @Test
-    void aRowWithoutAFaultThatDiesHasUsedAnAttemptWhateverItSays() {
+    void deadLetterOfHealthyRowCountsAsUnexpectedAttempt() {
         seen(DEAD, event(Names.SHOP, false), Kind.DEAD, 0);
         assertThat(burned()).isEqualTo(1);
     }
 
     @Test
-    void whatFailsByItselfIsItsOwn() {
+    void plannedFailuresAreExpected() {
         seen(DEAD, event(Names.VOID, false), Kind.DEAD, 2);
         seen(DEAD, event(Names.SMALL, true), Kind.DEAD, 1);
         seen(DEAD, event(Names.NO_NAME, false), Kind.DEAD, 1);
@@ -57,7 +57,7 @@ class JudgeTest {
     }
 
     @Test
-    void moreThanItsOwnIsNot() {
+    void countsEventAttemptsBeyondPlannedFailures() {
         String poison = event(Names.VOID, false);
         seen(DEAD, poison, Kind.DEAD, 3);
         String later = event(Names.later(3), false);
@@ -67,14 +67,14 @@ class JudgeTest {
     }
 
     @Test
-    void anAttemptOfACommandBeyondThoseItWasToldToFailIsBurned() {
+    void countsCommandAttemptsBeyondPlannedFailures() {
         commands.add(new Stored.Command(id(RowId.Table.COMMAND), "key", 0, true, 2, 1));
         commands.add(new Stored.Command(id(RowId.Table.COMMAND), "key", 0, true, 1, 1));
         assertThat(burned()).isEqualTo(1);
     }
 
     @Test
-    void aCopyThatIsMissingOrSecondIsSeen() {
+    void detectsMissingAndDuplicateAuditCopies() {
         String first = event(Names.SHOP, false);
         String second = event(Names.SHOP, false);
         for (String id : List.of(first, second)) {
@@ -87,9 +87,9 @@ class JudgeTest {
         assertThat(judge().audit(Set.of()).duplicated()).isEqualTo(1);
     }
 
-    /** Both in one transaction: a row that is in one of them only was torn. */
+    /** Both topics are written in one transaction, so a row must be in both or in neither. */
     @Test
-    void aRowThatIsInOneOfItsTwoTopicsOnlyIsSeen() {
+    void detectsRowInOnlyOneOfTwoTopics() {
         String small = RouterSite.topic(RouterSite.SMALL);
         String old = RouterSite.topic(RouterSite.OLD);
         String both = event(Names.SMALL, false);
@@ -103,16 +103,18 @@ class JudgeTest {
         assertThat(judge().legacy(Set.of()).isClean()).isTrue();
         assertThat(judge().legacy(Set.of()).committed()).isEqualTo(2);
         seen(old, dead, Kind.EVENT, 0);
-        assertThat(judge().legacy(Set.of()).duplicated()).as("dead, and there").isEqualTo(1);
+        assertThat(judge().legacy(Set.of()).duplicated())
+                .as("copy of a dead letter")
+                .isEqualTo(1);
         assertThat(judge().legacy(Set.of(dead)).isClean()).as("replayed").isTrue();
         seen(old, event(Names.SHOP, false), Kind.EVENT, 0);
         assertThat(judge().legacy(Set.of(dead)).duplicated())
-                .as("of one that does not belong there")
+                .as("copy of an event without a legacy route")
                 .isEqualTo(1);
     }
 
     @Test
-    void aCommandThatComesEarlyIsOutOfOrder() {
+    void earlyCommandIsOutOfOrder() {
         Clock clock = Clock.systemUTC();
         String id = id(RowId.Table.COMMAND);
         commands.add(new Stored.Command(id, null, clock.millis() + 10_000, true, 0, 0));
@@ -121,7 +123,7 @@ class JudgeTest {
     }
 
     @Test
-    void effectsOfAKeyFollowTheOrderInWhichTheyBecameDue() {
+    void effectsOfKeyMustFollowDispatchOrder() {
         String first = id(RowId.Table.COMMAND);
         String second = id(RowId.Table.COMMAND);
         for (String id : List.of(first, second)) {
@@ -136,7 +138,7 @@ class JudgeTest {
     }
 
     @Test
-    void aReplayedCommandIsOnlyOutOfItsPlaceBehindNewerOnes() {
+    void onlyReplayedCommandMayFollowNewerOnes() {
         String first = id(RowId.Table.COMMAND);
         String second = id(RowId.Table.COMMAND);
         for (String id : List.of(first, second)) {
@@ -147,7 +149,7 @@ class JudgeTest {
         assertThat(orderViolations(List.of(second, first), Set.of(first))).isZero();
         assertThat(orderViolations(List.of(first, second), Set.of(second))).isZero();
         assertThat(orderViolations(List.of(second, first), Set.of(second)))
-                .as("the replayed one is in its place, the other one is not")
+                .as("the overtaken command was not replayed")
                 .isEqualTo(1);
     }
 
@@ -156,7 +158,7 @@ class JudgeTest {
     }
 
     @Test
-    void whatNeverHappenedIsNotProved() {
+    void reportsCoverageGaps() {
         String away = event(Names.AWAY, false);
         String job = id(RowId.Table.COMMAND);
         commands.add(new Stored.Command(job, "key", 0, true, 1, 1));
@@ -181,7 +183,7 @@ class JudgeTest {
     }
 
     @Test
-    void ninetyNineOfAHundredAreBelow() {
+    void computesP99InMilliseconds() {
         List<Long> nanos =
                 LongStream.rangeClosed(1, 200).map(ms -> ms * 1_000_000).boxed().toList();
         assertThat(Latency.p99Ms(nanos)).isEqualTo(198.0);

@@ -13,24 +13,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The short run: each point once, and again if a busy machine lets one slip. */
+/** A short run of the router's crash test that hits each kill point once, and retries missed points. */
 class RouterProofTest {
 
-    /** Kept when something was found. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
     @Test
     @Tag("ci")
-    void nothingIsLostDoubledOrOutOfOrder() throws Exception {
+    void noRowIsLostDuplicatedOrReordered() throws Exception {
         Verdict verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
     }
 
-    /** What was sent and not committed when a router died is sent again. */
+    /** A router resends the records whose input offsets were not committed before its crash. */
     @Test
     @Tag("long")
-    void atLeastOnceDoublesRowsAndTheProofSaysSo() throws Exception {
+    void detectsDuplicatesInAtLeastOnceMode() throws Exception {
         Verdict verdict = run(10, Guarantee.AT_LEAST_ONCE);
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("duplicated")).isPositive();

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** When a run has proved something: nothing may be wrong, and there must have been something of everything to judge. */
+/** Tests that the router's crash test passes only without violations and coverage gaps. */
 class RouterVerdictTest {
 
     private static final Latency FLAT = new Latency(20, 30, true);
@@ -26,7 +26,7 @@ class RouterVerdictTest {
     private Evidence evidence = new Evidence(1, 1, 1, 1, List.of());
 
     @Test
-    void theVerdictHasTheReleasedKeys() {
+    void resultHasReleasedKeys() {
         assertThat(verdict().json()).hasToString("""
                 {seed=1, kills=5, killsByPoint={openTransaction=1, pastDelay=1, midDelay=1, starting=1, random=1}, \
                 rowsCommitted=9, rowsRead=9, missing=0, duplicated=0, orderViolations=0, deadLettered=1, replayed=1, \
@@ -35,13 +35,13 @@ class RouterVerdictTest {
     }
 
     @Test
-    void aCleanRunThatHasMetEverythingProvesIt() {
+    void cleanRunWithFullCoveragePasses() {
         assertThat(verdict().isProved()).isTrue();
         assertThat(verdict().findings()).isEmpty();
     }
 
     @Test
-    void nothingMayBeWrongWithRowsOrCopies() {
+    void failsOnViolationInRowsOrCopies() {
         for (Findings wrong : List.of(
                 new Findings(9, 9, 1, 1, 1, 0, 0, List.of("wrong")),
                 new Findings(9, 9, 1, 1, 0, 1, 0, List.of("wrong")),
@@ -58,39 +58,39 @@ class RouterVerdictTest {
     }
 
     @Test
-    void noAttemptMayBeBurned() {
+    void failsOnUnexpectedAttempts() {
         burned.put("a", 2);
-        assertNotProved("attempts burned: 2 of a");
+        assertNotProved("2 unexpected attempts used by row a");
     }
 
     @Test
-    void noRowDiedOrNoneCameBack() {
+    void failsWithoutDeadLettersOrReplays() {
         rows = new Findings(9, 9, 0, 1, 0, 0, 0, List.of());
-        assertNotProved("No row died");
+        assertNotProved("No row became a dead letter");
         rows = new Findings(9, 9, 1, 0, 0, 0, 0, List.of());
         assertNotProved("No dead letter was replayed");
     }
 
     @Test
-    void aPointWasNeverHit() {
+    void failsIfKillPointWasMissed() {
         hit.remove(Strikes.Point.MID_DELAY);
         assertNotProved("No router was killed at midDelay");
     }
 
     @Test
-    void otherKeysWereNotMeasuredBesideABlockedOneOrDidNotFlow() {
+    void failsIfHotKeyWasNotBlockedOrDelayedOtherKeys() {
         latency = new Latency(20, 30, false);
         assertNotProved("was not blocked");
         latency = new Latency(20, 1_021, true);
-        assertNotProved("Other keys waited");
+        assertNotProved("The blocked key delayed other keys");
     }
 
     @Test
-    void somethingWasNotMet() {
+    void failsOnCoverageGap() {
         evidence = new Evidence(0, 1, 1, 1, List.of());
         assertNotProved("No row was delivered late");
         evidence = new Evidence(1, 0, 1, 1, List.of());
-        assertNotProved("No command went over a lane");
+        assertNotProved("No command succeeded on a retry");
         evidence = new Evidence(1, 1, 0, 1, List.of());
         assertNotProved("No row waited for the destination");
         evidence = new Evidence(1, 1, 1, 0, List.of());
@@ -100,7 +100,7 @@ class RouterVerdictTest {
     }
 
     @Test
-    void otherKeysFlowOnOrTheyDoNot() {
+    void latencyLimitIsRelativeOrAbsolute() {
         assertThat(new Latency(20, 1_020, true).isFlat()).isTrue();
         assertThat(new Latency(20, 1_021, true).isFlat()).isFalse();
         assertThat(new Latency(400, 2_000, true).isFlat()).as("a slow machine").isTrue();

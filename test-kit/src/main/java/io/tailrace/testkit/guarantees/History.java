@@ -16,10 +16,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was committed, in commit order, to be held against what was delivered.
+ * The rows that a test committed, used to find missing, duplicated and reordered deliveries.
  *
- * <p>Order is judged within a key only: rows without a key have none. Of a row that was delivered twice the first delivery
- * counts for order, the second is reported as a duplicate.
+ * <p>Order is checked only within a key. A row's first delivery counts for order, and later ones are duplicates.
  */
 public final class History {
 
@@ -28,21 +27,20 @@ public final class History {
     private History() {}
 
     /**
-     * One row.
+     * A committed row.
      *
-     * @param id its id, unique
-     * @param key its ordering key within one source, or null
+     * @param key the ordering key within one source; null if the row is unordered
      */
     public record Row(String id, @Nullable String key) {}
 
-    /** Rows in the order in which they were committed; only the order within a key matters. */
+    /** @param rows in commit order; only the order within a key matters */
     public static History of(Collection<Row> rows) {
         History history = new History();
         rows.forEach(history::add);
         return history;
     }
 
-    /** As {@link #of}, from a query whose first column is the id and whose second is the key; both are read as text. */
+    /** Reads the rows from a query that returns id and key, in commit order. */
     public static History of(Connection connection, String query) throws SQLException {
         History history = new History();
         try (Statement statement = connection.createStatement();
@@ -54,7 +52,6 @@ public final class History {
         return history;
     }
 
-    /** How many rows were committed. */
     public int size() {
         return committed.size();
     }
@@ -66,10 +63,9 @@ public final class History {
     }
 
     /**
-     * Compares with deliveries in the order in which a reader gets them. Those of one key must come from one partition, or in
-     * another order that means something; the order between keys does not matter.
+     * Compares the committed rows with deliveries. The deliveries of each key must be given in reading order.
      *
-     * @param id tells the row's id; null counts as a delivery of a row that was never committed
+     * @param id extracts the row id; null counts as a row that was never committed
      */
     public <T> Findings compare(Iterable<T> delivered, Function<T, @Nullable String> id) {
         Set<String> seen = new LinkedHashSet<>();
@@ -110,12 +106,12 @@ public final class History {
     }
 
     /**
-     * What is wrong, empty lists where nothing is.
+     * The violations found by a comparison.
      *
-     * @param missing ids committed and never delivered
+     * @param missing ids that were committed but not delivered
      * @param duplicated ids delivered again, once per repetition
-     * @param unknown ids delivered and never committed
-     * @param outOfOrder a sentence for each row that a later one of its key overtook
+     * @param unknown ids that were delivered but not committed
+     * @param outOfOrder a description of each row that was overtaken within its key
      */
     public record Findings(
             List<String> missing, List<String> duplicated, List<String> unknown, List<String> outOfOrder) {

@@ -1,7 +1,4 @@
-/**
- * What the pipeline promises, as something to count: what the tables committed against what readers were given. Nothing here
- * uses Tailrace's own code.
- */
+/** Checks delivery guarantees in tests by comparing committed rows with consumed records. Uses no product code. */
 @NullMarked
 package io.tailrace.testkit.guarantees;
 

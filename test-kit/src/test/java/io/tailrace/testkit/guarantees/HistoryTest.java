@@ -22,13 +22,13 @@ class HistoryTest {
             new Row("a3", "a")));
 
     @Test
-    void aFaithfulDeliveryIsClean() {
+    void completeOrderedDeliveryIsClean() {
         history.compare(List.of("b1", "n2", "a1", "n1", "a2", "a3"), Function.identity())
                 .assertClean();
     }
 
     @Test
-    void eachKindOfFaultIsNamed() {
+    void reportsEachKindOfViolation() {
         var findings = history.compare(List.of("a2", "a1", "x", "b1", "b1", "a3"), Function.identity());
 
         assertThat(findings.missing()).containsExactly("n1", "n2");
@@ -41,14 +41,14 @@ class HistoryTest {
     }
 
     @Test
-    void aRepetitionOfAnEarlyRowIsADuplicateAndNotOutOfOrder() {
+    void repeatedRowCountsOnlyAsDuplicate() {
         var findings = history.compare(List.of("a1", "a2", "a1", "a3", "b1", "n1", "n2"), Function.identity());
         assertThat(findings.duplicated()).containsExactly("a1");
         assertThat(findings.outOfOrder()).isEmpty();
     }
 
     @Test
-    void theClockStandsStillUntilMoved() {
+    void mutableClockChangesOnlyWhenAdvanced() {
         MutableClock clock = MutableClock.at(Instant.EPOCH);
         assertThat(clock.instant()).isEqualTo(Instant.EPOCH);
         clock.advance(Duration.ofMinutes(-10));
