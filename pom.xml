@@ -778,7 +778,7 @@
       <id>houses</id>
       <properties>
         <houses>all</houses>
-        <test>HousesTest</test>
+        <test>SetupsTest</test>
         <test.excluded>none</test.excluded>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>

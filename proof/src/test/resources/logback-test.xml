@@ -6,7 +6,7 @@
   </appender>
   <logger name="io.tailrace" level="WARN"/>
   <!-- The tests create many dead letters, and each would be logged as an error. -->
-  <logger name="io.tailrace.router.flow.Parking" level="OFF"/>
+  <logger name="io.tailrace.router.flow.DeadLetterPlanner" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="console"/>
   </root>

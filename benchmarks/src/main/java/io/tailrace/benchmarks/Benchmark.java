@@ -3,8 +3,8 @@ package io.tailrace.benchmarks;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.management.OperatingSystemMXBean;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.harness.Arena;
-import io.tailrace.benchmarks.harness.RunOptions;
+import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
+import io.tailrace.benchmarks.harness.BenchmarkOptions;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 abstract class Benchmark implements Callable<Integer> {
 
     @Mixin
-    RunOptions options = new RunOptions();
+    BenchmarkOptions options = new BenchmarkOptions();
 
     /** Checks the options and fills in this benchmark's defaults. */
     abstract void prepare();
@@ -34,27 +34,27 @@ abstract class Benchmark implements Callable<Integer> {
      *
      * @throws IllegalStateException if a contender fails or breaks its delivery guarantee
      */
-    abstract void measure(Arena arena) throws Exception;
+    abstract void measure(BenchmarkEnvironment environment) throws Exception;
 
     /** Writes the settings that are specific to this benchmark. */
     abstract void putSettings(ObjectNode settings);
 
-    abstract void putResults(Report report);
+    abstract void putResults(BenchmarkReport report);
 
     @Override
     public Integer call() throws Exception {
         prepare();
         String postgres = "";
-        try (Arena arena = new Arena(options)) {
+        try (BenchmarkEnvironment environment = new BenchmarkEnvironment(options)) {
             for (Contender contender : options.contenders()) {
-                postgres = arena.ground(contender).version();
+                postgres = environment.postgres(contender).version();
             }
-            measure(arena);
-        } catch (IllegalStateException failed) {
-            System.err.println("The run failed: " + failed.getMessage());
+            measure(environment);
+        } catch (IllegalStateException e) {
+            System.err.println("The run failed: " + e.getMessage());
             return 1;
         }
-        Report report = report(postgres);
+        BenchmarkReport report = report(postgres);
         System.out.println(options.isJson() ? report.json.toPrettyString() : report.text());
         return 0;
     }
@@ -92,13 +92,13 @@ abstract class Benchmark implements Callable<Integer> {
         settings.put("warmUpRows", options.warmRows()).put("runs", options.runs());
     }
 
-    Report report(String postgres) {
-        Report report = new Report();
+    BenchmarkReport report(String postgres) {
+        BenchmarkReport report = new BenchmarkReport();
         ObjectNode settings = report.json.put("benchmark", options.benchmark()).putObject("settings");
         putSettings(settings);
         settings.put("heapOfContender", options.heap())
                 .putPOJO("javaOfContender", options.java())
-                .putPOJO("unusual", options.unusual());
+                .putPOJO("unusual", options.overrides());
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         int cores = system.getAvailableProcessors();
         long memoryMiB = system.getTotalMemorySize() >> 20;
@@ -111,8 +111,8 @@ abstract class Benchmark implements Callable<Integer> {
         Map<String, String> versions = versions(postgres);
         report.json.putPOJO("versions", versions);
         putResults(report);
-        options.unusual()
-                .forEach((contender, tried) -> report.line(contender + " with non-default settings: " + tried));
+        options.overrides()
+                .forEach((contender, overrides) -> report.line(contender + " with non-default settings: " + overrides));
         if (!options.java().isEmpty()) {
             report.line("Extra JVM options: " + options.java());
         }

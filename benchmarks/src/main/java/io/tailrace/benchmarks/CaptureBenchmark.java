@@ -2,12 +2,12 @@ package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.DrainTrial;
-import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.LatencySummary;
 import io.tailrace.benchmarks.harness.LatencyTrial;
-import io.tailrace.benchmarks.harness.Shape;
+import io.tailrace.benchmarks.harness.TransactionSize;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ final class CaptureBenchmark extends Benchmark {
             description = "Short for --tailrace engine.KEY=VALUE, such as max-batch-size=4096.")
     private Map<String, String> engine = new LinkedHashMap<>();
 
-    private final Map<Shape, Results> byShape = new EnumMap<>(Shape.class);
+    private final Map<TransactionSize, BenchmarkResults> byShape = new EnumMap<>(TransactionSize.class);
 
     @Override
     void prepare() {
@@ -68,41 +68,43 @@ final class CaptureBenchmark extends Benchmark {
         shapes().forEach(each -> options.requireRows(rows, each));
     }
 
-    private List<Shape> shapes() {
-        return shape == Shapes.BOTH ? List.of(Shape.values()) : List.of(Shape.valueOf(shape.name()));
+    private List<TransactionSize> shapes() {
+        return shape == Shapes.BOTH
+                ? List.of(TransactionSize.values())
+                : List.of(TransactionSize.valueOf(shape.name()));
     }
 
-    Results results(Shape of) {
-        return byShape.computeIfAbsent(of, any -> new Results());
+    BenchmarkResults results(TransactionSize transactionSize) {
+        return byShape.computeIfAbsent(transactionSize, any -> new BenchmarkResults());
     }
 
     @Override
-    void measure(Arena arena) throws Exception {
-        for (Shape each : shapes()) {
+    void measure(BenchmarkEnvironment environment) throws Exception {
+        for (TransactionSize each : shapes()) {
             String suffix = ", %d per transaction".formatted(each.rowsPerTransaction());
             System.err.printf("writing %d + %d rows%s%n", options.warmRows(), rows, suffix);
-            arena.fill(rows, each);
+            environment.fill(rows, each);
             inEachRun(options.contenders(), (contender, run) -> {
-                arena.reset(contender);
+                environment.reset(contender);
                 String recording = "%s-%s-%d".formatted(contender.text(), each.text(), run);
-                Measured drain = new DrainTrial(arena, rows).of(contender, recording);
-                progress(contender.text() + suffix, run, DrainTrial.line(drain));
+                ResourceUsage drain = new DrainTrial(environment, rows).measure(contender, recording);
+                progress(contender.text() + suffix, run, DrainTrial.progressLine(drain));
                 results(each).addDrain(contender, run, drain);
             });
             if (seconds > 0) {
                 inEachRun(options.contenders(), (contender, run) -> {
-                    Latency latency =
-                            new LatencyTrial(arena, each, rate, seconds).measure(contender, Optional.empty(), 0);
-                    progress(contender.text() + suffix, run, latency.line());
+                    LatencySummary latency =
+                            new LatencyTrial(environment, each, rate, seconds).measure(contender, Optional.empty(), 0);
+                    progress(contender.text() + suffix, run, latency.progressLine());
                     add(each, contender, run, latency);
                 });
             }
         }
     }
 
-    void add(Shape of, Contender contender, int run, Latency latency) {
-        ObjectNode entry = results(of).newRun(contender).put("run", run);
-        results(of).addLatency(contender.text(), entry, latency);
+    void add(TransactionSize transactionSize, Contender contender, int run, LatencySummary latency) {
+        ObjectNode entry = results(transactionSize).newRun(contender).put("run", run);
+        results(transactionSize).addLatency(contender.text(), entry, latency);
         entry.put("committedRowsPerSecond", Figure.rounded(latency.rowsPerSecond(), 0));
     }
 
@@ -113,9 +115,9 @@ final class CaptureBenchmark extends Benchmark {
     }
 
     @Override
-    void putResults(Report report) {
+    void putResults(BenchmarkReport report) {
         ObjectNode all = report.json.putObject("shapes");
-        for (Shape each : shapes()) {
+        for (TransactionSize each : shapes()) {
             int size = each.rowsPerTransaction();
             ObjectNode json = all.putObject(each.text()).put("rowsPerTransaction", size);
             report.line("%,d row%s per transaction, %,d rows after %,d%s; latency at %,d rows/s"

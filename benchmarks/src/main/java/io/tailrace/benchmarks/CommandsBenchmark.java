@@ -2,11 +2,11 @@ package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.CommandTrial;
 import io.tailrace.benchmarks.harness.CommandTrial.Outcome;
-import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.LatencySummary;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 final class CommandsBenchmark extends Benchmark {
 
     private static final int WARM_UP = 60_000;
-    private static final Contender OWN = Contender.TAILRACE_COMMANDS;
+    private static final Contender TAILRACE = Contender.TAILRACE_COMMANDS;
     private static final List<Contender> PEERS = List.of(Contender.PEER_DB_SCHEDULER, Contender.PEER_SKIP_LOCKED);
 
     /** The scenarios, which {@link CommandTrial} describes. */
@@ -81,7 +81,7 @@ final class CommandsBenchmark extends Benchmark {
     @Option(names = "--trials", split = ",", description = "Trials to run: ${COMPLETION-CANDIDATES}.")
     private @Nullable List<Trial> trials;
 
-    private final Results results = new Results();
+    private final BenchmarkResults results = new BenchmarkResults();
 
     @Override
     void prepare() {
@@ -97,39 +97,39 @@ final class CommandsBenchmark extends Benchmark {
     }
 
     @Override
-    void measure(Arena arena) throws Exception {
+    void measure(BenchmarkEnvironment environment) throws Exception {
         for (int run = 1; run <= options.runs(); run++) {
             for (Trial trial : trials == null ? List.of(Trial.values()) : trials) {
                 for (Contender contender : inOrderOf(run, options.contenders())) {
                     if (trial.appliesTo(contender)) {
-                        measure(arena, contender, trial, run);
+                        measure(environment, contender, trial, run);
                     }
                 }
             }
         }
     }
 
-    private void measure(Arena arena, Contender contender, Trial trial, int run) throws Exception {
+    private void measure(BenchmarkEnvironment environment, Contender contender, Trial trial, int run) throws Exception {
         String recording = "%s-%s-%d".formatted(contender.text(), trial, run);
-        CommandTrial runner = new CommandTrial(arena, options.warmRows(), contender, recording);
+        CommandTrial runner = new CommandTrial(environment, options.warmRows(), contender, recording);
         Outcome outcome = switch (trial) {
             case DRAIN -> runner.drain(commands, keys);
             case HOT_KEY -> runner.hotKey(hot);
-            case BEHIND -> runner.behind(hot, arriving);
+            case BEHIND -> runner.blocked(hot, arriving);
             case LATENCY -> runner.latency(rate, leadIn, seconds);
         };
         // The peers guarantee neither exactly-once nor order, so their counts are only reported.
-        if (contender.isTailrace() && (outcome.doubled() > 0 || outcome.outOfOrder() > 0)) {
+        if (contender.isTailrace() && (outcome.duplicated() > 0 || outcome.outOfOrder() > 0)) {
             throw new IllegalStateException("%s ran %d commands twice and %d out of order"
-                    .formatted(contender.text(), outcome.doubled(), outcome.outOfOrder()));
+                    .formatted(contender.text(), outcome.duplicated(), outcome.outOfOrder()));
         }
-        progress(trial + ", " + contender.text(), run, outcome.line());
+        progress(trial + ", " + contender.text(), run, outcome.progressLine());
         add(contender, trial, run, outcome);
     }
 
     void add(Contender contender, Trial trial, int run, Outcome outcome) {
         String name = contender.text();
-        Measured measured = outcome.measured();
+        ResourceUsage measured = outcome.measured();
         ObjectNode entry = results.newRun(contender)
                 .put("trial", trial.toString())
                 .put("run", run)
@@ -144,13 +144,13 @@ final class CommandsBenchmark extends Benchmark {
             case HOT_KEY -> results.add(name, Figure.HOT_KEY_PER_SECOND, outcome.perSecond());
             case BEHIND -> results.add(name, Figure.BEHIND_PER_SECOND, outcome.perSecond());
             case LATENCY -> {
-                Latency latency = outcome.latency().orElseThrow();
+                LatencySummary latency = outcome.latency().orElseThrow();
                 results.addLatency(name, entry, latency);
                 results.addMillis(name, entry, Figure.MAX, latency.maxMillis());
             }
         }
-        entry.put("outOfOrder", outcome.outOfOrder()).put("doubled", outcome.doubled());
-        Results.putCost(entry, Figure.CPU_PER_COMMAND, measured);
+        entry.put("outOfOrder", outcome.outOfOrder()).put("doubled", outcome.duplicated());
+        BenchmarkResults.putCost(entry, Figure.CPU_PER_COMMAND, measured);
     }
 
     @Override
@@ -167,7 +167,7 @@ final class CommandsBenchmark extends Benchmark {
     }
 
     @Override
-    void putResults(Report report) {
+    void putResults(BenchmarkReport report) {
         Map<String, Map<Figure, Double>> medians = results.medians(options.contenders());
         String title =
                 "%,d commands over %,d keys, %,d of one key, the same on a blocked key while %,d/s arrive, latency at "
@@ -192,11 +192,11 @@ final class CommandsBenchmark extends Benchmark {
                         peer,
                         Figure.text(ratio.get(Figure.COMMANDS_PER_SECOND), 2),
                         Figure.text(ratio.get(Figure.HOT_KEY_PER_SECOND), 2))));
-        Map<Figure, Double> own = results.medians(OWN.text());
-        report.atLeast("perSecond", 2_000, own.get(Figure.COMMANDS_PER_SECOND));
-        report.atLeast("hotKeyPerSecond", 500, own.get(Figure.HOT_KEY_PER_SECOND));
-        report.atLeast("behindPerSecond", 500, own.get(Figure.BEHIND_PER_SECOND));
-        report.atMost("p50Ms", 60, own.get(Figure.P50));
+        Map<Figure, Double> tailrace = results.medians(TAILRACE.text());
+        report.atLeast("perSecond", 2_000, tailrace.get(Figure.COMMANDS_PER_SECOND));
+        report.atLeast("hotKeyPerSecond", 500, tailrace.get(Figure.HOT_KEY_PER_SECOND));
+        report.atLeast("behindPerSecond", 500, tailrace.get(Figure.BEHIND_PER_SECOND));
+        report.atMost("p50Ms", 60, tailrace.get(Figure.P50));
         ratios.forEach(
                 (peer, ratio) -> report.atLeast("perSecond.of." + peer, 1, ratio.get(Figure.COMMANDS_PER_SECOND)));
         report.putGoalsAndRuns(results);
@@ -206,10 +206,10 @@ final class CommandsBenchmark extends Benchmark {
     private Map<String, Map<Figure, Double>> ratios() {
         Map<String, Map<Figure, Double>> byPeer = new LinkedHashMap<>();
         for (Contender peer : PEERS) {
-            if (options.contenders().containsAll(List.of(OWN, peer))) {
+            if (options.contenders().containsAll(List.of(TAILRACE, peer))) {
                 Map<Figure, Double> ratios = new EnumMap<>(Figure.class);
                 for (Figure figure : List.of(Figure.COMMANDS_PER_SECOND, Figure.HOT_KEY_PER_SECOND)) {
-                    results.ratio(figure, OWN, peer).ifPresent(ratio -> ratios.put(figure, ratio));
+                    results.ratio(figure, TAILRACE, peer).ifPresent(ratio -> ratios.put(figure, ratio));
                 }
                 byPeer.put(peer.text(), ratios);
             }

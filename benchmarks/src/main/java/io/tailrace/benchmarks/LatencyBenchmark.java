@@ -2,10 +2,10 @@ package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.harness.Arena;
-import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
+import io.tailrace.benchmarks.harness.LatencySummary;
 import io.tailrace.benchmarks.harness.LatencyTrial;
-import io.tailrace.benchmarks.harness.Shape;
+import io.tailrace.benchmarks.harness.TransactionSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +38,7 @@ final class LatencyBenchmark extends Benchmark {
             description = "Scheduled commands that become due per second; 0 skips them.")
     private int timers;
 
-    private final Results results = new Results();
+    private final BenchmarkResults results = new BenchmarkResults();
 
     /** Either a contender's events, timed from their commit, or its commands, timed from when they are due. */
     record Subject(Contender contender, boolean timers) {
@@ -69,19 +69,20 @@ final class LatencyBenchmark extends Benchmark {
     }
 
     @Override
-    void measure(Arena arena) throws Exception {
+    void measure(BenchmarkEnvironment environment) throws Exception {
         System.err.printf("writing %d warm-up rows%n", options.warmRows());
-        arena.fill(0, Shape.ONE);
-        LatencyTrial trial = new LatencyTrial(arena, Shape.ONE, rate, seconds);
+        environment.fill(0, TransactionSize.ONE);
+        LatencyTrial trial = new LatencyTrial(environment, TransactionSize.ONE, rate, seconds);
         inEachRun(subjects(), (subject, run) -> {
             String recording = subject.contender().text() + (subject.timers() ? "-timers-" : "-") + run;
-            Latency latency = trial.measure(subject.contender(), Optional.of(recording), subject.timers() ? timers : 0);
-            progress(subject.name(), run, latency.line());
+            LatencySummary latency =
+                    trial.measure(subject.contender(), Optional.of(recording), subject.timers() ? timers : 0);
+            progress(subject.name(), run, latency.progressLine());
             add(subject, run, latency);
         });
     }
 
-    void add(Subject subject, int run, Latency latency) {
+    void add(Subject subject, int run, LatencySummary latency) {
         ObjectNode entry = results.newRun(subject.contender()).put("run", run).put("timer", subject.timers());
         results.addLatency(subject.name(), entry, latency);
         results.addMillis(subject.name(), entry, Figure.MAX, latency.maxMillis());
@@ -95,7 +96,7 @@ final class LatencyBenchmark extends Benchmark {
     }
 
     @Override
-    void putResults(Report report) {
+    void putResults(BenchmarkReport report) {
         report.json.putPOJO("contenders", results.medians(options.contenders()));
         Map<String, Map<Figure, Double>> rows = results.medians(options.contenders());
         Map<Figure, Double> timer = results.medians(TIMERS.name());

@@ -1,12 +1,12 @@
 package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.contender.Site;
-import io.tailrace.benchmarks.harness.Arena;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.DrainTrial;
-import io.tailrace.benchmarks.harness.Shape;
+import io.tailrace.benchmarks.harness.TransactionSize;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,17 +23,18 @@ import picocli.CommandLine.Option;
 final class RouteBenchmark extends Benchmark {
 
     /** The transaction size at which Debezium is fastest. */
-    private static final Shape SHAPE = Shape.HUNDRED;
+    private static final TransactionSize SHAPE = TransactionSize.HUNDRED;
 
     private static final double GOAL_ROWS_PER_SECOND = 40_000;
-    private static final Set<String> RAW_TOPICS = Set.of(Site.WARM.rawTopic(), Site.BENCH.rawTopic());
+    private static final Set<String> RAW_TOPICS =
+            Set.of(BenchmarkDatabase.WARM_UP.rawTopic(), BenchmarkDatabase.MEASURED.rawTopic());
     private static final Map<Figure, Contender> BASELINES =
             Map.of(Figure.TO_PEER, Contender.PEER_EVENTROUTER, Figure.TO_LIMIT_COPY, Contender.LIMIT_COPY);
 
     @Option(names = "--rows", defaultValue = "300000", description = "Rows that each contender drains.")
     private int rows;
 
-    final Results results = new Results();
+    final BenchmarkResults results = new BenchmarkResults();
 
     @Override
     void prepare() {
@@ -44,19 +45,19 @@ final class RouteBenchmark extends Benchmark {
     }
 
     @Override
-    void measure(Arena arena) throws Exception {
+    void measure(BenchmarkEnvironment environment) throws Exception {
         System.err.printf("writing %d + %d rows%n", options.warmRows(), rows);
-        arena.fill(rows, SHAPE);
-        DrainTrial trial = new DrainTrial(arena, rows);
+        environment.fill(rows, SHAPE);
+        DrainTrial trial = new DrainTrial(environment, rows);
         if (options.contenders().stream().anyMatch(Contender::readsRaw)) {
             System.err.println("capturing the rows into the raw topics");
-            arena.ground(Contender.TAILRACE_TABLE).makeSlots();
-            var unused = trial.of(Contender.TAILRACE_TABLE, "engine");
+            environment.postgres(Contender.TAILRACE_TABLE).resetSlots();
+            var unused = trial.measure(Contender.TAILRACE_TABLE, "engine");
         }
         inEachRun(options.contenders(), (contender, run) -> {
-            arena.reset(contender, RAW_TOPICS);
-            Measured drain = trial.of(contender, contender.text() + "-" + run);
-            progress(contender.text(), run, DrainTrial.line(drain));
+            environment.reset(contender, RAW_TOPICS);
+            ResourceUsage drain = trial.measure(contender, contender.text() + "-" + run);
+            progress(contender.text(), run, DrainTrial.progressLine(drain));
             results.addDrain(contender, run, drain);
         });
     }
@@ -67,7 +68,7 @@ final class RouteBenchmark extends Benchmark {
     }
 
     @Override
-    void putResults(Report report) {
+    void putResults(BenchmarkReport report) {
         report.line("%,d rows after %,d%s".formatted(rows, options.warmRows(), runsAndHeap()));
         report.table(
                 "%-26s %10s %9s %9s %11s %9s %9s",

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.harness.Latency;
-import io.tailrace.benchmarks.harness.Shape;
+import io.tailrace.benchmarks.harness.LatencySummary;
+import io.tailrace.benchmarks.harness.TransactionSize;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -72,19 +72,21 @@ class CaptureReportTest {
     }
 
     private static JsonNode json(List<Consumer<CaptureBenchmark>> trials) {
-        return Reports.json(report(trials));
+        return ReportFixtures.json(report(trials));
     }
 
     private static Consumer<CaptureBenchmark> drain(Contender contender, int run, double seconds, double cpu) {
-        return benchmark -> benchmark.results(Shape.ONE).addDrain(contender, run, Reports.drain(seconds, cpu));
+        return benchmark ->
+                benchmark.results(TransactionSize.ONE).addDrain(contender, run, ReportFixtures.drain(seconds, cpu));
     }
 
     private static Consumer<CaptureBenchmark> latency(Contender contender, double p50, double p99) {
-        return benchmark -> benchmark.add(Shape.ONE, contender, 1, new Latency(p50, p99, 99.9, 20_000, 1000.0));
+        return benchmark ->
+                benchmark.add(TransactionSize.ONE, contender, 1, new LatencySummary(p50, p99, 99.9, 20_000, 1000.0));
     }
 
-    private static Report report(List<Consumer<CaptureBenchmark>> trials) {
-        return Reports.of(
+    private static BenchmarkReport report(List<Consumer<CaptureBenchmark>> trials) {
+        return ReportFixtures.of(
                 new CaptureBenchmark(), trials, "--shape=ONE", "--contenders=peer-eventrouter,tailrace-table");
     }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.benchmarks.CommandsBenchmark.Trial;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
+import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.harness.CommandTrial.Outcome;
-import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.LatencySummary;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,27 +17,27 @@ import org.junit.jupiter.api.Test;
 
 class CommandsReportTest {
 
-    private static final Contender OWN = Contender.TAILRACE_COMMANDS;
+    private static final Contender TAILRACE = Contender.TAILRACE_COMMANDS;
     private static final Contender PEER = Contender.PEER_SKIP_LOCKED;
 
     @Test
     void reportsMediansPerTrial() {
         JsonNode json = json(List.of(
-                trial(OWN, Trial.DRAIN, 1, 1000, null),
-                trial(OWN, Trial.DRAIN, 2, 3000, null),
-                trial(OWN, Trial.DRAIN, 3, 2500, null),
-                trial(OWN, Trial.HOT_KEY, 1, 700, null),
-                trial(OWN, Trial.BEHIND, 1, 600, null),
-                trial(OWN, Trial.LATENCY, 1, 500, new Latency(40.04, 90, 120, 10_000, 500)),
+                trial(TAILRACE, Trial.DRAIN, 1, 1000, null),
+                trial(TAILRACE, Trial.DRAIN, 2, 3000, null),
+                trial(TAILRACE, Trial.DRAIN, 3, 2500, null),
+                trial(TAILRACE, Trial.HOT_KEY, 1, 700, null),
+                trial(TAILRACE, Trial.BEHIND, 1, 600, null),
+                trial(TAILRACE, Trial.LATENCY, 1, 500, new LatencySummary(40.04, 90, 120, 10_000, 500)),
                 trial(PEER, Trial.DRAIN, 1, 5000, null)));
 
-        JsonNode own = json.at("/contenders/tailrace-commands");
-        assertThat(own.get("perSecond").asDouble()).isEqualTo(2500);
-        assertThat(own.get("hotKeyPerSecond").asDouble()).isEqualTo(700);
-        assertThat(own.get("behindPerSecond").asDouble()).isEqualTo(600);
-        assertThat(own.get("p50Ms").asDouble()).isEqualTo(40.0);
-        assertThat(own.get("cpuMicrosPerCommand").asDouble()).isEqualTo(100);
-        assertThat(own.get("allCpuMicrosPerCommand").asDouble()).isEqualTo(350);
+        JsonNode tailrace = json.at("/contenders/tailrace-commands");
+        assertThat(tailrace.get("perSecond").asDouble()).isEqualTo(2500);
+        assertThat(tailrace.get("hotKeyPerSecond").asDouble()).isEqualTo(700);
+        assertThat(tailrace.get("behindPerSecond").asDouble()).isEqualTo(600);
+        assertThat(tailrace.get("p50Ms").asDouble()).isEqualTo(40.0);
+        assertThat(tailrace.get("cpuMicrosPerCommand").asDouble()).isEqualTo(100);
+        assertThat(tailrace.get("allCpuMicrosPerCommand").asDouble()).isEqualTo(350);
         assertThat(json.at("/ratios/peer-skip-locked/perSecond").asDouble()).isEqualTo(0.5);
         assertThat(json.get("runs")).hasSize(7);
     }
@@ -70,32 +70,32 @@ class CommandsReportTest {
     @Test
     void blockedKeyTrialAppliesOnlyToTailrace() {
         assertThat(Trial.BEHIND.appliesTo(PEER)).isFalse();
-        assertThat(Trial.BEHIND.appliesTo(OWN)).isTrue();
+        assertThat(Trial.BEHIND.appliesTo(TAILRACE)).isTrue();
     }
 
-    private static JsonNode goals(double perSecond, double hot, double behind, double p50) {
+    private static JsonNode goals(double perSecond, double hot, double blocked, double p50) {
         return json(List.of(
-                        trial(OWN, Trial.DRAIN, 1, perSecond, null),
-                        trial(OWN, Trial.HOT_KEY, 1, hot, null),
-                        trial(OWN, Trial.BEHIND, 1, behind, null),
-                        trial(OWN, Trial.LATENCY, 1, 500, new Latency(p50, 90, 120, 10_000, 500)),
+                        trial(TAILRACE, Trial.DRAIN, 1, perSecond, null),
+                        trial(TAILRACE, Trial.HOT_KEY, 1, hot, null),
+                        trial(TAILRACE, Trial.BEHIND, 1, blocked, null),
+                        trial(TAILRACE, Trial.LATENCY, 1, 500, new LatencySummary(p50, 90, 120, 10_000, 500)),
                         trial(PEER, Trial.DRAIN, 1, perSecond < 2000 ? 2100 : 2000, null)))
                 .get("goals");
     }
 
     private static JsonNode json(List<Consumer<CommandsBenchmark>> trials) {
-        return Reports.json(report(trials));
+        return ReportFixtures.json(report(trials));
     }
 
     private static Consumer<CommandsBenchmark> trial(
-            Contender contender, Trial trial, int run, double perSecond, @Nullable Latency latency) {
-        Measured measured =
-                new Measured(30_000, 10, 0, 100, 50, 0, Map.of(), Map.of("broker", 50.0, "postgresql", 200.0));
+            Contender contender, Trial trial, int run, double perSecond, @Nullable LatencySummary latency) {
+        ResourceUsage measured =
+                new ResourceUsage(30_000, 10, 0, 100, 50, 0, Map.of(), Map.of("broker", 50.0, "postgresql", 200.0));
         return benchmark -> benchmark.add(
                 contender, trial, run, new Outcome(perSecond, Optional.ofNullable(latency), measured, 0, 0));
     }
 
-    private static Report report(List<Consumer<CommandsBenchmark>> trials) {
-        return Reports.of(new CommandsBenchmark(), trials);
+    private static BenchmarkReport report(List<Consumer<CommandsBenchmark>> trials) {
+        return ReportFixtures.of(new CommandsBenchmark(), trials);
     }
 }

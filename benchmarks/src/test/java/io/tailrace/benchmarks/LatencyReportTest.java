@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.benchmarks.LatencyBenchmark.Subject;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.harness.Latency;
+import io.tailrace.benchmarks.harness.LatencySummary;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -59,7 +59,7 @@ class LatencyReportTest {
     @Test
     void rotatesSubjectsBetweenRuns() {
         LatencyBenchmark benchmark = new LatencyBenchmark();
-        Reports.prepare(benchmark);
+        ReportFixtures.prepare(benchmark);
         assertThat(Benchmark.inOrderOf(1, benchmark.subjects())).containsExactly(PEER, WHOLE, TIMERS);
         assertThat(Benchmark.inOrderOf(2, benchmark.subjects())).containsExactly(WHOLE, TIMERS, PEER);
         assertThat(Benchmark.inOrderOf(3, benchmark.subjects())).containsExactly(TIMERS, PEER, WHOLE);
@@ -74,14 +74,14 @@ class LatencyReportTest {
     }
 
     private static JsonNode json(List<Consumer<LatencyBenchmark>> trials) {
-        return Reports.json(report(trials));
+        return ReportFixtures.json(report(trials));
     }
 
     private static Consumer<LatencyBenchmark> trial(Subject subject, int run, double p50, double p99, double max) {
-        return benchmark -> benchmark.add(subject, run, new Latency(p50, p99, max, 20_000, 1000.0));
+        return benchmark -> benchmark.add(subject, run, new LatencySummary(p50, p99, max, 20_000, 1000.0));
     }
 
-    private static Report report(List<Consumer<LatencyBenchmark>> trials) {
-        return Reports.of(new LatencyBenchmark(), trials);
+    private static BenchmarkReport report(List<Consumer<LatencyBenchmark>> trials) {
+        return ReportFixtures.of(new LatencyBenchmark(), trials);
     }
 }

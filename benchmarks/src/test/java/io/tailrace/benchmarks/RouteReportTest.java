@@ -62,14 +62,14 @@ class RouteReportTest {
     }
 
     private static JsonNode json(List<Consumer<RouteBenchmark>> trials) {
-        return Reports.json(report(trials));
+        return ReportFixtures.json(report(trials));
     }
 
     private static Consumer<RouteBenchmark> drain(Contender contender, int run, double seconds, double cpu) {
-        return benchmark -> benchmark.results.addDrain(contender, run, Reports.drain(seconds, cpu));
+        return benchmark -> benchmark.results.addDrain(contender, run, ReportFixtures.drain(seconds, cpu));
     }
 
-    private static Report report(List<Consumer<RouteBenchmark>> trials) {
-        return Reports.of(new RouteBenchmark(), trials);
+    private static BenchmarkReport report(List<Consumer<RouteBenchmark>> trials) {
+        return ReportFixtures.of(new RouteBenchmark(), trials);
     }
 }

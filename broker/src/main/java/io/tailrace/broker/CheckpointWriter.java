@@ -33,25 +33,25 @@ public final class CheckpointWriter implements AutoCloseable {
 
     /** Starts the periodic task for all groups. The task also logs records in added partitions, which no group reads. */
     public CheckpointWriter(TailraceConfig config) {
-        List<OffsetCheckpoint> groups = new ArrayList<>(ofExecutors(config));
+        List<OffsetCheckpoint> groups = new ArrayList<>(executorCheckpoints(config));
         groups.add(new OffsetCheckpoint(config, config.namespace().routerApplicationId()));
-        List<String> keyed = new TopicCatalog(config.topicNames(), config.topics())
-                .router(config.subscriptionNames()).stream()
-                        .filter(spec -> !spec.mayGrow())
+        List<String> keyedTopics = new TopicCatalog(config.topicNames(), config.topics())
+                .routerTopics(config.subscriptionNames()).stream()
+                        .filter(spec -> !spec.allowsMorePartitions())
                         .map(TopicSpec::name)
                         .toList();
         task = new PeriodicTask("offset checkpoints", INTERVAL, INTERVAL, () -> {
             save(config, groups);
-            try (Admin admin = Clients.admin(config.kafka())) {
-                new AddedPartitions(admin, config).requireEmpty(keyed);
-            } catch (StartRefused unread) {
-                LOG.error("Rows are not delivered: {}", unread.getMessage());
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                new PartitionCountCheck(admin, config).requireEmpty(keyedTopics);
+            } catch (StartRefused e) {
+                LOG.error("Rows are not delivered: {}", e.getMessage());
             }
         });
     }
 
     /** Returns the checkpoints of the command, subscription and scrub groups of each source. */
-    public static List<OffsetCheckpoint> ofExecutors(TailraceConfig config) {
+    public static List<OffsetCheckpoint> executorCheckpoints(TailraceConfig config) {
         List<String> groups = new ArrayList<>();
         for (SourceConfig source : config.sources()) {
             groups.add(config.namespace().executorGroup(Topics.COMMANDS, source.name()));
@@ -65,12 +65,12 @@ public final class CheckpointWriter implements AutoCloseable {
     }
 
     /** Saves the checkpoints after this process's consumers have stopped. Blocks for at most 5 s. */
-    public static void afterStop(TailraceConfig config, List<OffsetCheckpoint> groups) {
+    public static void saveAtShutdown(TailraceConfig config, List<OffsetCheckpoint> groups) {
         Thread writer = Daemons.start("tailrace-offset-checkpoints", () -> {
             try {
                 save(config, groups);
-            } catch (KafkaException | StartRefused failed) {
-                LOG.info("Failed to save the offset checkpoint; the previous one is kept: {}", failed.toString());
+            } catch (KafkaException | StartRefused e) {
+                LOG.info("Failed to save the offset checkpoint; the previous one is kept: {}", e.toString());
             }
         });
 
@@ -83,13 +83,13 @@ public final class CheckpointWriter implements AutoCloseable {
     }
 
     private static void save(TailraceConfig config, List<OffsetCheckpoint> groups) {
-        Admin admin = Clients.admin(config.kafka());
+        Admin admin = KafkaClients.admin(config.kafka());
         try {
             for (OffsetCheckpoint group : groups) {
                 try {
                     group.save(admin);
-                } catch (AuthorizationException denied) {
-                    LOG.debug("Not authorized to checkpoint group {}", group.group(), denied);
+                } catch (AuthorizationException e) {
+                    LOG.debug("Not authorized to checkpoint group {}", group.group(), e);
                 }
             }
         } finally {

@@ -49,9 +49,9 @@ public final class ClientSettings {
     private static Map<String, Object> common(KafkaConfig kafka) {
         Map<String, Object> settings = new HashMap<>(kafka.currentProperties());
         settings.entrySet()
-                .removeIf(each ->
-                        !PropertyRules.of(each.getKey()).passes(each.getValue().toString()));
-        Credentials.install(kafka, settings);
+                .removeIf(each -> !KafkaPropertyRules.ruleFor(each.getKey())
+                        .passes(each.getValue().toString()));
+        ReloadingCredentials.install(kafka, settings);
         settings.put(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, kafka.bootstrapServers());
         return settings;
     }

@@ -32,12 +32,12 @@ public final class KafkaErrors {
             Pattern.compile("(?i)(?:password|secret)\\w*\\s*=\\s*[\"']?([^\"';]+)");
 
     /** Thrown when a Kafka client cannot be created. Has no cause, because Kafka's messages may quote secrets. */
-    static final class ClientNotMade extends KafkaException {
+    static final class ClientCreationException extends KafkaException {
         private static final long serialVersionUID = 1L;
 
         final boolean needsOperator;
 
-        ClientNotMade(String message, boolean needsOperator) {
+        ClientCreationException(String message, boolean needsOperator) {
             super(message);
             this.needsOperator = needsOperator;
         }
@@ -59,15 +59,15 @@ public final class KafkaErrors {
      * @param operation the topic operation, as {@code kafka-acls.sh} names it
      */
     public static String describe(Throwable error, KafkaConfig kafka, String operation) {
-        String reason = masked(reason(error), kafka.currentProperties());
-        if (has(error, ClientNotMade.class)) {
+        String reason = maskSecrets(rootMessage(error), kafka.currentProperties());
+        if (hasCause(error, ClientCreationException.class)) {
             return reason;
         }
-        if (has(error, TimeoutException.class)) {
+        if (hasCause(error, TimeoutException.class)) {
             return "Kafka does not answer: " + reason
-                    + diagnose(kafka).map(why -> ". " + why).orElse("");
+                    + diagnose(kafka).map(diagnosis -> ". " + diagnosis).orElse("");
         }
-        return (Failures.needsOperator(error) ? "Kafka cannot be used: " : "A call to Kafka failed: ")
+        return (FailureKinds.needsOperator(error) ? "Kafka cannot be used: " : "A call to Kafka failed: ")
                 + reason
                 + advice(error, kafka.bootstrapServers(), operation);
     }
@@ -87,43 +87,43 @@ public final class KafkaErrors {
      *
      * @param resource such as {@code --topic orders}
      */
-    public static String grant(String servers, String operation, String resource) {
+    public static String grantAdvice(String servers, String operation, String resource) {
         return "Grant it: kafka-acls.sh --bootstrap-server %s --add --allow-principal User:<of this process> --operation %s %s"
                 .formatted(servers, operation, resource);
     }
 
-    static KafkaException notMade(KafkaException error, Map<String, Object> settings) {
-        String reason = masked(reason(error), settings);
+    static KafkaException creationFailure(KafkaException error, Map<String, Object> settings) {
+        String reason = maskSecrets(rootMessage(error), settings);
         boolean needsOperator = true;
         if (reason.contains("No resolvable bootstrap")) {
             reason = "no host of kafka.bootstrap-servers (%s) can be resolved. Check the names and DNS"
                     .formatted(settings.get("bootstrap.servers"));
             needsOperator = false;
-        } else if (SecurityCheck.protocol(settings).startsWith("SASL")
-                && settings.get(SecurityCheck.JAAS) instanceof String jaas
-                && SecurityCheck.loginEntry(new Password(jaas)).isEmpty()) {
+        } else if (KafkaSecurityValidator.protocol(settings).startsWith("SASL")
+                && settings.get(KafkaSecurityValidator.JAAS) instanceof String jaas
+                && KafkaSecurityValidator.loginEntry(new Password(jaas)).isEmpty()) {
             reason = "kafka.properties.sasl.jaas.config is not a valid JAAS entry";
-        } else if (has(error, LoginException.class)) {
+        } else if (hasCause(error, LoginException.class)) {
             reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
             needsOperator = false;
-        } else if (Failures.needsOperator(error) || !has(error, IOException.class)) {
+        } else if (FailureKinds.needsOperator(error) || !hasCause(error, IOException.class)) {
             reason += ". Check kafka.properties";
         } else {
             needsOperator = false;
         }
-        return new ClientNotMade("A Kafka client cannot be created: " + reason, needsOperator);
+        return new ClientCreationException("A Kafka client cannot be created: " + reason, needsOperator);
     }
 
     /** Returns the innermost message without its final period. */
-    static String reason(Throwable error) {
-        return Failures.causes(error)
+    static String rootMessage(Throwable error) {
+        return FailureKinds.causes(error)
                 .flatMap(cause -> Stream.ofNullable(cause.getMessage()))
                 .reduce((outer, inner) -> inner)
                 .orElse(error.toString())
                 .replaceFirst("\\.$", "");
     }
 
-    static String masked(String message, Map<String, ?> properties) {
+    static String maskSecrets(String message, Map<String, ?> properties) {
         List<String> secrets = new ArrayList<>();
         properties.forEach((name, value) -> {
             if (value instanceof String text && name.matches(".*(password|secret|passphrase|\\.key|jaas\\.config)")) {
@@ -142,23 +142,23 @@ public final class KafkaErrors {
     }
 
     private static String advice(Throwable error, String servers, String operation) {
-        if (has(error, SslAuthenticationException.class)) {
-            return ". " + tlsAdvice(reason(error));
+        if (hasCause(error, SslAuthenticationException.class)) {
+            return ". " + tlsAdvice(rootMessage(error));
         }
-        if (has(error, UnsupportedSaslMechanismException.class)) {
+        if (hasCause(error, UnsupportedSaslMechanismException.class)) {
             return ". Check kafka.properties.sasl.mechanism";
         }
-        if (has(error, IllegalSaslStateException.class)) {
+        if (hasCause(error, IllegalSaslStateException.class)) {
             return ". The listener expects no SASL login: check kafka.properties.security.protocol";
         }
-        if (has(error, AuthenticationException.class)) {
+        if (hasCause(error, AuthenticationException.class)) {
             return ". Check the credentials in kafka.properties.sasl.jaas.config";
         }
-        return Failures.causes(error)
+        return FailureKinds.causes(error)
                 .filter(AuthorizationException.class::isInstance)
                 .findFirst()
-                .filter(denied -> !reason(denied).contains("kafka-acls"))
-                .map(denied -> ". " + grantFor(denied, servers, operation))
+                .filter(denied -> !rootMessage(denied).contains("kafka-acls"))
+                .map(denied -> ". " + authorizationAdvice(denied, servers, operation))
                 .orElse("");
     }
 
@@ -172,22 +172,22 @@ public final class KafkaErrors {
         return "The broker's certificate must be valid, and its authority must be in kafka.properties.ssl.truststore.location";
     }
 
-    private static String grantFor(Throwable denied, String servers, String operation) {
+    private static String authorizationAdvice(Throwable denied, String servers, String operation) {
         if (denied instanceof TopicAuthorizationException topics) {
             Set<String> names = new TreeSet<>(topics.unauthorizedTopics());
-            return grant(
+            return grantAdvice(
                     servers, operation, "--topic " + (names.isEmpty() ? "<topic>" : String.join(" --topic ", names)));
         }
         String prefixed = "<namespace> --resource-pattern-type prefixed";
         if (denied instanceof GroupAuthorizationException group) {
-            return grant(servers, "Read", "--group " + Objects.requireNonNullElse(group.groupId(), prefixed));
+            return grantAdvice(servers, "Read", "--group " + Objects.requireNonNullElse(group.groupId(), prefixed));
         }
         return denied instanceof TransactionalIdAuthorizationException
-                ? grant(servers, "Write", "--transactional-id " + prefixed)
+                ? grantAdvice(servers, "Write", "--transactional-id " + prefixed)
                 : "The rights of each part are listed in docs/run/rights.md";
     }
 
-    private static boolean has(Throwable error, Class<? extends Throwable> type) {
-        return Failures.causes(error).anyMatch(type::isInstance);
+    private static boolean hasCause(Throwable error, Class<? extends Throwable> type) {
+        return FailureKinds.causes(error).anyMatch(type::isInstance);
     }
 }

@@ -12,7 +12,7 @@ public final class KafkaHeaders {
 
     private KafkaHeaders() {}
 
-    public static Headers from(org.apache.kafka.common.header.Headers kafka) {
+    public static Headers fromKafka(org.apache.kafka.common.header.Headers kafka) {
         Headers.Builder headers = Headers.builder();
         for (Header header : kafka) {
             byte[] value = header.value();
@@ -21,7 +21,7 @@ public final class KafkaHeaders {
         return headers.build();
     }
 
-    public static org.apache.kafka.common.header.Headers to(Headers headers) {
+    public static org.apache.kafka.common.header.Headers toKafka(Headers headers) {
         List<Headers.Entry> entries = headers.entries();
         Header[] kafka = new Header[entries.size()];
         for (int i = 0; i < kafka.length; i++) {

@@ -30,29 +30,29 @@ import org.apache.kafka.common.utils.Utils;
 public final class KeyPartitions {
 
     /** The client setting that carries Tailrace's configuration to the plug-ins below. */
-    private static final String SETTING = "tailrace.key.partitions";
+    private static final String CONFIG_SETTING = "tailrace.key.partitions";
 
     private final int count;
-    private final Set<String> configured;
+    private final Set<String> configuredTopics;
 
     /** Includes the topics of subscriptions that only other processes know. */
-    private final Pattern ofAnySubscription;
+    private final Pattern subscriptionTopicPattern;
 
-    /** Uses the count in {@code topics.partitions}, which {@link AddedPartitions} verifies at each start. */
+    /** Uses the count in {@code topics.partitions}, which {@link PartitionCountCheck} verifies at each start. */
     public KeyPartitions(TailraceConfig config) {
         Topics topics = config.topicNames();
         this.count = config.topics().partitions();
-        this.configured = new TopicCatalog(topics, config.topics())
-                .router(config.subscriptionNames()).stream()
+        this.configuredTopics = new TopicCatalog(topics, config.topics())
+                .routerTopics(config.subscriptionNames()).stream()
                         .map(TopicSpec::name)
                         .filter(name -> !name.equals(topics.auditFeed()) && !name.equals(topics.operations()))
                         .collect(Collectors.toSet());
-        this.ofAnySubscription = Pattern.compile(
+        this.subscriptionTopicPattern = Pattern.compile(
                 Pattern.quote(config.namespace().value()) + "\\.(?!(raw|events|audit)\\.)[^.]+\\.(retry|redelivery)");
     }
 
     /** Returns the partition that Kafka's default partitioner chooses among {@code count} partitions. */
-    public static int of(byte[] key, int count) {
+    public static int partitionFor(byte[] key, int count) {
         return Utils.toPositive(Utils.murmur2(key)) % count;
     }
 
@@ -61,51 +61,52 @@ public final class KeyPartitions {
      *
      * @param actual the current partition count of one of Tailrace's own topics
      */
-    public static int original(TailraceConfig config, int actual) {
-        return Math.min(actual, AddedPartitions.storedCount(config).orElse(actual));
+    public static int originalCount(TailraceConfig config, int actual) {
+        return Math.min(actual, PartitionCountCheck.storedCount(config).orElse(actual));
     }
 
     /** False for a partition that was added to one of Tailrace's own topics. */
     public boolean isUsed(TopicPartition partition) {
-        return partition.partition() < count || !isOwn(partition.topic());
+        return partition.partition() < count || !isInternalTopic(partition.topic());
     }
 
     /** Sets the partition of a record for one of Tailrace's own topics. Returns other records unchanged. */
     public ProducerRecord<byte[], byte[]> assign(ProducerRecord<byte[], byte[]> record, Producer<?, ?> producer) {
         String topic = record.topic();
-        if (record.partition() != null || !isOwn(topic)) {
+        if (record.partition() != null || !isInternalTopic(topic)) {
             return record;
         }
         // A route may lead to a smaller topic that is only named like a subscription's.
-        int used = configured.contains(topic)
+        int used = configuredTopics.contains(topic)
                 ? count
                 : Math.min(count, producer.partitionsFor(topic).size());
-        int partition = record.key() == null ? 0 : of(record.key(), used);
+        int partition = record.key() == null ? 0 : partitionFor(record.key(), used);
         return new ProducerRecord<>(
                 topic, partition, record.timestamp(), record.key(), record.value(), record.headers());
     }
 
-    private boolean isOwn(String topic) {
-        return configured.contains(topic) || ofAnySubscription.matcher(topic).matches();
+    private boolean isInternalTopic(String topic) {
+        return configuredTopics.contains(topic)
+                || subscriptionTopicPattern.matcher(topic).matches();
     }
 
-    /** Makes a consumer use an assignor that calls {@link #withoutAdded}. */
+    /** Makes a consumer use an assignor that calls {@link #withoutAddedPartitions}. */
     public static void useAssignor(
             Map<String, Object> settings, TailraceConfig config, Class<? extends ConsumerPartitionAssignor> assignor) {
-        settings.put(SETTING, config);
+        settings.put(CONFIG_SETTING, config);
         settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignor.getName());
     }
 
     /** Producer settings for an operator's command that writes keyed records to Tailrace's own topics. */
     public static Map<String, Object> producerSettings(TailraceConfig config) {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
-        settings.put(SETTING, config);
-        settings.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, ByOriginalCount.class);
+        settings.put(CONFIG_SETTING, config);
+        settings.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, OriginalCountPartitioner.class);
         return settings;
     }
 
     /** Returns the cluster metadata without the partitions that were added to Tailrace's own topics. */
-    public static Cluster withoutAdded(Cluster cluster, Map<String, ?> settings) {
+    public static Cluster withoutAddedPartitions(Cluster cluster, Map<String, ?> settings) {
         KeyPartitions partitions = new KeyPartitions(config(settings));
         List<PartitionInfo> used = cluster.topics().stream()
                 .flatMap(topic -> cluster.partitionsForTopic(topic).stream())
@@ -120,11 +121,11 @@ public final class KeyPartitions {
     }
 
     private static TailraceConfig config(Map<String, ?> settings) {
-        return (TailraceConfig) Objects.requireNonNull(settings.get(SETTING));
+        return (TailraceConfig) Objects.requireNonNull(settings.get(CONFIG_SETTING));
     }
 
     /** Partitions records by key hash over a topic's original partition count. */
-    public static final class ByOriginalCount implements Partitioner {
+    public static final class OriginalCountPartitioner implements Partitioner {
         private final Map<Integer, Integer> originalByActual = new ConcurrentHashMap<>();
         private Map<String, ?> settings = Map.of();
 
@@ -136,8 +137,8 @@ public final class KeyPartitions {
         @Override
         public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] bytes, Cluster cluster) {
             int used = originalByActual.computeIfAbsent(
-                    cluster.partitionCountForTopic(topic), actual -> original(config(settings), actual));
-            return keyBytes == null ? 0 : of(keyBytes, used);
+                    cluster.partitionCountForTopic(topic), actual -> originalCount(config(settings), actual));
+            return keyBytes == null ? 0 : partitionFor(keyBytes, used);
         }
 
         @Override
@@ -148,7 +149,7 @@ public final class KeyPartitions {
      * Kafka's cooperative sticky assignor, ignoring added partitions. Keeps the protocol name, so members of release
      * 0.1.0 can join.
      */
-    public static final class CooperativeSticky extends CooperativeStickyAssignor implements Configurable {
+    public static final class OriginalCountStickyAssignor extends CooperativeStickyAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
 
         @Override
@@ -158,12 +159,12 @@ public final class KeyPartitions {
 
         @Override
         public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
-            return super.assign(withoutAdded(cluster, settings), members);
+            return super.assign(withoutAddedPartitions(cluster, settings), members);
         }
     }
 
     /** Kafka's range assignor, ignoring added partitions. Keeps the protocol name, so members of release 0.1.0 can join. */
-    public static final class Range extends RangeAssignor implements Configurable {
+    public static final class OriginalCountRangeAssignor extends RangeAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
 
         @Override
@@ -173,7 +174,7 @@ public final class KeyPartitions {
 
         @Override
         public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
-            return super.assign(withoutAdded(cluster, settings), members);
+            return super.assign(withoutAddedPartitions(cluster, settings), members);
         }
     }
 }

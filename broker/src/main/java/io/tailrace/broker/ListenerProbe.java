@@ -17,7 +17,7 @@ import org.apache.kafka.common.utils.Utils;
 final class ListenerProbe {
 
     private static final int TIMEOUT_MILLIS = 1000;
-    private static final int MOST_SERVERS = 3;
+    private static final int MAX_SERVERS = 3;
 
     /** Size 12, API key 17, version 1, correlation id 1, empty client id, empty mechanism. */
     private static final byte[] HANDSHAKE = {0, 0, 0, 12, 0, 17, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0};
@@ -35,8 +35,8 @@ final class ListenerProbe {
     static Optional<String> diagnose(KafkaConfig kafka) {
         return addresses(kafka.bootstrapServers())
                 .filter(ListenerProbe::isAddress)
-                .limit(MOST_SERVERS)
-                .flatMap(address -> ask(address, SecurityCheck.protocol(kafka.properties())).stream())
+                .limit(MAX_SERVERS)
+                .flatMap(address -> probe(address, KafkaSecurityValidator.protocol(kafka.properties())).stream())
                 .findFirst();
     }
 
@@ -44,30 +44,31 @@ final class ListenerProbe {
         return Stream.of(servers.split(",", -1)).map(String::strip).filter(address -> !address.isEmpty());
     }
 
-    private static Optional<String> ask(String address, String configured) {
+    private static Optional<String> probe(String address, String configured) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write(HANDSHAKE);
-            DataInputStream answer = new DataInputStream(socket.getInputStream());
-            List<String> spoken;
-            if (answer.readInt() >>> Short.SIZE == TLS_ALERT) {
-                spoken = List.of("SSL", "SASL_SSL");
-            } else if (answer.readInt() == 1) {
-                spoken = List.of(answer.readShort() == UNSUPPORTED_SASL_MECHANISM ? "SASL_PLAINTEXT" : "PLAINTEXT");
+            DataInputStream response = new DataInputStream(socket.getInputStream());
+            List<String> protocols;
+            if (response.readInt() >>> Short.SIZE == TLS_ALERT) {
+                protocols = List.of("SSL", "SASL_SSL");
+            } else if (response.readInt() == 1) {
+                protocols =
+                        List.of(response.readShort() == UNSUPPORTED_SASL_MECHANISM ? "SASL_PLAINTEXT" : "PLAINTEXT");
             } else {
                 return Optional.of(address + " is not a Kafka listener. Check kafka.bootstrap-servers");
             }
-            if (!spoken.contains(configured)) {
+            if (!protocols.contains(configured)) {
                 return Optional.of("%s speaks %s, but kafka.properties.security.protocol is %s"
-                        .formatted(address, String.join(" or ", spoken), configured));
+                        .formatted(address, String.join(" or ", protocols), configured));
             }
             return Optional.of(
                     address + " is running. Check that all brokers can be reached at their advertised.listeners"
                             + (configured.equals("SSL")
                                     ? ", and whether kafka.properties.security.protocol must be SASL_SSL"
                                     : ""));
-        } catch (IOException silent) {
+        } catch (IOException e) {
             return Optional.empty();
         }
     }

@@ -31,19 +31,19 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
 
     private static final Logger LOG = LoggerFactory.getLogger(OffsetCheckpoint.class);
 
-    private static final String OFFSETS = "offsets";
+    private static final String OFFSETS_KEY = "offsets";
 
     /** Whether the group had members when its offsets were copied. */
-    private static final String ACTIVE = "active";
+    private static final String ACTIVE_KEY = "active";
 
     /** The end offsets at the last restore. Records before them may have been processed already. */
-    private static final String REREAD = "reread";
+    private static final String REREAD_KEY = "reread";
 
     /** Short, because this call delays shutdown while Kafka is unreachable. */
     private static final int DESCRIBE_TIMEOUT_MS = 2_000;
 
     void save(Admin admin) {
-        save(admin, hasMembers(admin), stored());
+        save(admin, hasMembers(admin), readStored());
     }
 
     /**
@@ -51,12 +51,13 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
      * once.
      */
     void saveAtStart(Admin admin) {
-        Map<String, String> stored = stored();
+        Map<String, String> stored = readStored();
         if (isRouter()) {
             // Saving would wait for a killed router's open transaction. With the journal, the old checkpoint suffices.
-            Set<TopicPartition> covered = parse(admin, stored.get(OFFSETS)).keySet();
+            Set<TopicPartition> covered = parse(admin, stored.get(OFFSETS_KEY)).keySet();
             if (covered.contains(new OffsetJournal(config).partition())
-                    && covered.containsAll(Ask.committed(admin, group).keySet())) {
+                    && covered.containsAll(
+                            AdminCalls.committedOffsets(admin, group).keySet())) {
                 return;
             }
         }
@@ -66,52 +67,53 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     private void save(Admin admin, boolean active, Map<String, String> stored) {
         OffsetJournal journal = new OffsetJournal(config);
         // Read the journal position first, so that each commit is in the stable offsets or after that position.
-        Optional<OffsetAndMetadata> position = isRouter() ? journal.position(admin) : Optional.empty();
-        var offsets = Ask.committed(admin, group, new ListConsumerGroupOffsetsOptions().requireStable(true));
+        Optional<OffsetAndMetadata> position = isRouter() ? journal.lastStableOffset(admin) : Optional.empty();
+        var offsets =
+                AdminCalls.committedOffsets(admin, group, new ListConsumerGroupOffsetsOptions().requireStable(true));
         if (offsets.isEmpty()) {
             return;
         }
-        position.ifPresent(at -> offsets.put(journal.partition(), at));
+        position.ifPresent(offset -> offsets.put(journal.partition(), offset));
         Map<String, String> changed =
-                new HashMap<>(Map.of(OFFSETS, format(admin, offsets), ACTIVE, Boolean.toString(active)));
+                new HashMap<>(Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(active)));
         changed.entrySet().removeAll(stored.entrySet());
-        new OperationsTopic(config).write(prefix(), changed);
+        new OperationsTopic(config).write(keyPrefix(), changed);
     }
 
     /** Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. */
     public void restore(Admin admin) {
-        if (!Ask.committed(admin, group).isEmpty()) {
+        if (!AdminCalls.committedOffsets(admin, group).isEmpty()) {
             return;
         }
-        Map<String, String> stored = stored();
-        Map<TopicPartition, OffsetAndMetadata> offsets = parse(admin, stored.get(OFFSETS));
+        Map<String, String> stored = readStored();
+        Map<TopicPartition, OffsetAndMetadata> offsets = parse(admin, stored.get(OFFSETS_KEY));
         if (offsets.isEmpty()) {
             return;
         }
         boolean isSafe = isRouter()
                 ? new OffsetJournal(config).replay(admin, offsets)
-                : !Boolean.parseBoolean(stored.get(ACTIVE)) || rowsOutliveCheckpoints();
+                : !Boolean.parseBoolean(stored.get(ACTIVE_KEY)) || rowsOutliveCheckpoints();
         if (!isSafe) {
             return;
         }
         Map<TopicPartition, OffsetAndMetadata> ends = new HashMap<>();
-        Ask.offsets(admin, offsets.keySet(), OffsetSpec.latest())
+        AdminCalls.listOffsets(admin, offsets.keySet(), OffsetSpec.latest())
                 .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
-        new OperationsTopic(config).write(prefix(), Map.of(REREAD, format(admin, ends)));
-        Ask.await(admin.alterConsumerGroupOffsets(group, offsets).all());
+        new OperationsTopic(config).write(keyPrefix(), Map.of(REREAD_KEY, format(admin, ends)));
+        AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
         LOG.info("Expired or deleted offsets are restored from their checkpoint: group={}", group);
     }
 
     /** Whether finished rows must not be purged, because the group may read their records again after a restore. */
     public boolean needsFinishedRows(Admin admin) {
-        Map<TopicPartition, OffsetAndMetadata> committed = Ask.committed(admin, group);
-        Map<String, String> stored = stored();
+        Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, group);
+        Map<String, String> stored = readStored();
         if (committed.isEmpty()) {
-            return Boolean.parseBoolean(stored.get(ACTIVE));
+            return Boolean.parseBoolean(stored.get(ACTIVE_KEY));
         }
-        return parse(admin, stored.get(REREAD)).entrySet().stream().anyMatch(end -> {
-            OffsetAndMetadata at = committed.get(end.getKey());
-            return at != null && at.offset() < end.getValue().offset();
+        return parse(admin, stored.get(REREAD_KEY)).entrySet().stream().anyMatch(end -> {
+            OffsetAndMetadata offset = committed.get(end.getKey());
+            return offset != null && offset.offset() < end.getValue().offset();
         });
     }
 
@@ -119,13 +121,13 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     private String format(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
         Map<String, String> ids = topicIds(admin, offsets.keySet().stream().map(TopicPartition::topic));
         Set<String> lines = new TreeSet<>();
-        offsets.forEach((partition, at) -> lines.add(String.join(
+        offsets.forEach((partition, offset) -> lines.add(String.join(
                 " ",
                 partition.topic(),
                 ids.getOrDefault(partition.topic(), "deleted"),
                 Integer.toString(partition.partition()),
-                Long.toString(at.offset()),
-                at.metadata().replaceAll("\\R", ""))));
+                Long.toString(offset.offset()),
+                offset.metadata().replaceAll("\\R", ""))));
         return String.join("\n", lines);
     }
 
@@ -147,35 +149,35 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     }
 
     private Map<String, String> topicIds(Admin admin, Stream<String> topics) {
-        return new TopicKeeper(admin, config.kafka().bootstrapServers(), false).ids(topics.toList());
+        return new TopicProvisioner(admin, config.kafka().bootstrapServers(), false).topicIds(topics.toList());
     }
 
     private boolean hasMembers(Admin admin) {
         var described = admin.describeConsumerGroups(
                 List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(DESCRIBE_TIMEOUT_MS));
         try {
-            return Ask.await(described.all()).values().stream()
+            return AdminCalls.await(described.all()).values().stream()
                     .anyMatch(found -> !found.members().isEmpty());
-        } catch (GroupIdNotFoundException absent) {
+        } catch (GroupIdNotFoundException e) {
             return false;
         }
     }
 
     /** With a shorter retention, rows that finished after the checkpoint may be deleted already. */
     private boolean rowsOutliveCheckpoints() {
-        Duration kept = config.retention().done();
-        return kept.isZero() || kept.compareTo(CheckpointWriter.INTERVAL.multipliedBy(6)) >= 0;
+        Duration retention = config.retention().done();
+        return retention.isZero() || retention.compareTo(CheckpointWriter.INTERVAL.multipliedBy(6)) >= 0;
     }
 
     private boolean isRouter() {
         return group.equals(config.namespace().routerApplicationId());
     }
 
-    private Map<String, String> stored() {
-        return new OperationsTopic(config).read(prefix());
+    private Map<String, String> readStored() {
+        return new OperationsTopic(config).read(keyPrefix());
     }
 
-    private String prefix() {
+    private String keyPrefix() {
         return "offsets/" + group + "/";
     }
 }

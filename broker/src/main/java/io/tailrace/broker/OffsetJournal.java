@@ -27,79 +27,84 @@ public final class OffsetJournal {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetJournal.class);
 
     private final TailraceConfig config;
-    private final TopicPartition log;
+    private final TopicPartition journalPartition;
     private volatile boolean exists;
 
     public OffsetJournal(TailraceConfig config) {
         this.config = config;
-        this.log = new TopicPartition(config.namespace().routerApplicationId() + "-offsets", 0);
+        this.journalPartition = new TopicPartition(config.namespace().routerApplicationId() + "-offsets", 0);
     }
 
     TopicPartition partition() {
-        return log;
+        return journalPartition;
     }
 
     /** Creates the topic if it is missing, as Kafka Streams does with changelogs. If that is refused, the router runs without it. */
     public void create(Admin admin) {
         TopicSpec spec = new TopicCatalog(config.topicNames(), config.topics())
-                .compact(
-                        log.topic(),
+                .compactedSpec(
+                        journalPartition.topic(),
                         TopicSpec.Cleanup.COMPACT,
                         1,
                         config.topics().maxMessageBytes());
         try {
-            if (Ask.existing(admin, List.of(log.topic())).isEmpty()) {
-                new TopicKeeper(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec));
+            if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
+                    .isEmpty()) {
+                new TopicProvisioner(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec));
             }
             exists = true;
-        } catch (StartRefused | TopicAuthorizationException refused) {
+        } catch (StartRefused | TopicAuthorizationException e) {
             exists = false;
             LOG.warn(
                     "Expired offsets of the router cannot be restored without topic {}: {}{}",
-                    log.topic(),
-                    refused.getMessage(),
-                    KafkaErrors.advice(refused));
+                    journalPartition.topic(),
+                    e.getMessage(),
+                    KafkaErrors.advice(e));
         }
     }
 
     /** Adds offsets to the producer's open transaction. A failure fails the commit. */
     public void write(Producer<byte[], byte[]> producer, Map<TopicPartition, OffsetAndMetadata> offsets) {
         if (exists) {
-            offsets.forEach((input, at) -> {
+            offsets.forEach((input, offset) -> {
                 byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
-                byte[] value = Bytes.utf8(Long.toString(at.offset())).array();
-                producer.send(new ProducerRecord<>(log.topic(), 0, key, value), (written, failure) -> {});
+                byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
+                producer.send(new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
             });
         }
     }
 
     /** Creates the topic again if it was deleted while in use, because no transaction can commit without it. */
-    public void repair(Admin admin) {
+    public void recreateIfDeleted(Admin admin) {
         if (exists) {
             create(admin);
         }
     }
 
     /** Returns the journal's last stable offset; empty if the topic is missing. */
-    Optional<OffsetAndMetadata> position(Admin admin) {
-        if (Ask.existing(admin, List.of(log.topic())).isEmpty()) {
+    Optional<OffsetAndMetadata> lastStableOffset(Admin admin) {
+        if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
+                .isEmpty()) {
             return Optional.empty();
         }
         var stable = admin.listOffsets(
-                Map.of(log, OffsetSpec.latest()), new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
-        return Optional.of(
-                new OffsetAndMetadata(Ask.await(stable.partitionResult(log)).offset()));
+                Map.of(journalPartition, OffsetSpec.latest()), new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
+        return Optional.of(new OffsetAndMetadata(
+                AdminCalls.await(stable.partitionResult(journalPartition)).offset()));
     }
 
     /** Advances a checkpoint's offsets by all later commits. Returns false if the journal no longer has them. */
     boolean replay(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
-        OffsetAndMetadata from = offsets.remove(log);
-        try (TopicScan scan = new TopicScan(config.kafka(), Map.of())) {
-            if (from == null || scan.firsts(List.of(log)).getOrDefault(log, 0L) > from.offset()) {
+        OffsetAndMetadata from = offsets.remove(journalPartition);
+        try (TopicScanner scan = new TopicScanner(config.kafka(), Map.of())) {
+            if (from == null
+                    || scan.beginningOffsets(List.of(journalPartition)).getOrDefault(journalPartition, 0L)
+                            > from.offset()) {
                 return false;
             }
-            Map<TopicPartition, Long> end = Ask.offsets(admin, List.of(log), OffsetSpec.latest());
-            scan.read(Map.of(log, from.offset()), end, OperationsTopic.PATIENCE, record -> {
+            Map<TopicPartition, Long> end =
+                    AdminCalls.listOffsets(admin, List.of(journalPartition), OffsetSpec.latest());
+            scan.read(Map.of(journalPartition, from.offset()), end, OperationsTopic.READ_TIMEOUT, record -> {
                 String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
                 offsets.replace(
                         new TopicPartition(input[0], Integer.parseInt(input[1])),

@@ -20,22 +20,22 @@ import org.apache.kafka.common.TopicPartition;
  */
 public record OperationsTopic(KafkaConfig kafka, String name) {
 
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
     public OperationsTopic(TailraceConfig config) {
         this(config.kafka(), config.topicNames().operations());
     }
 
-    Optional<String> value(String key) {
+    Optional<String> get(String key) {
         return Optional.ofNullable(read(key).get(""));
     }
 
     /** Returns the current entries whose keys start with the prefix. The returned keys omit the prefix. */
     public Map<String, String> read(String prefix) {
         Map<String, String> values = new HashMap<>();
-        try (TopicScan scan = TopicScan.uncommitted(kafka)) {
+        try (TopicScanner scan = TopicScanner.uncommitted(kafka)) {
             List<TopicPartition> partitions = scan.partitions(name);
-            scan.read(scan.firsts(partitions), scan.ends(partitions), PATIENCE, record -> {
+            scan.read(scan.beginningOffsets(partitions), scan.endOffsets(partitions), READ_TIMEOUT, record -> {
                 String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
                 if (key.startsWith(prefix)) {
                     String value = record.value() == null
@@ -53,7 +53,7 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         if (values.isEmpty()) {
             return;
         }
-        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             values.entrySet().stream()
                     .map(each -> producer.send(new ProducerRecord<>(
                             name,
@@ -61,7 +61,7 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
                             Bytes.utf8(prefix + each.getKey()).array(),
                             Bytes.utf8(each.getValue()).array())))
                     .toList()
-                    .forEach(Ask::await);
+                    .forEach(AdminCalls::await);
         }
     }
 }

@@ -16,19 +16,19 @@ public final class PeriodicTask implements AutoCloseable {
     private boolean failing;
 
     /** @param name used in log messages and in the thread name */
-    public PeriodicTask(String name, Duration firstDelay, Duration interval, Runnable task) {
+    public PeriodicTask(String name, Duration initialDelay, Duration interval, Runnable task) {
         timer = Daemons.timer("tailrace-" + name.replace(' ', '-'), 1);
         timer.scheduleWithFixedDelay(
-                () -> run(name, task), firstDelay.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+                () -> run(name, task), initialDelay.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void run(String name, Runnable task) {
         try {
             task.run();
             failing = false;
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             if (!failing && !timer.isShutdown()) {
-                LOG.warn("Background task '{}' failed and is retried{}", name, KafkaErrors.advice(failed), failed);
+                LOG.warn("Background task '{}' failed and is retried{}", name, KafkaErrors.advice(e), e);
             }
             failing = true;
         }
@@ -40,7 +40,7 @@ public final class PeriodicTask implements AutoCloseable {
         timer.shutdownNow();
         try {
             timer.awaitTermination(2, TimeUnit.SECONDS);
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

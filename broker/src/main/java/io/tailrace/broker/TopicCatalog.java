@@ -26,14 +26,14 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
     }
 
     /** Returns the topics that the engine writes, and the operations topic. */
-    public List<TopicSpec> engine() {
+    public List<TopicSpec> engineTopics() {
         return List.of(rawEvents(), rawCommands(), positions(), operations());
     }
 
     /** Returns the topics that the router reads or writes, except destinations. */
-    public List<TopicSpec> router(List<String> subscriptions) {
+    public List<TopicSpec> routerTopics(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(rawEvents(), rawCommands(), operations()));
-        all.addAll(routerWrites(subscriptions));
+        all.addAll(routerOutputTopics(subscriptions));
         return List.copyOf(all);
     }
 
@@ -41,24 +41,24 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
      * Returns the topics that the router writes, except destinations and changelogs. The router consumes no rows while
      * any of them is unwritable.
      */
-    public List<TopicSpec> routerWrites(List<String> subscriptions) {
+    public List<TopicSpec> routerOutputTopics(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(commands(), auditFeed()));
-        List.of(Topics.EVENTS, Topics.COMMANDS).forEach(x -> all.addAll(of(x)));
-        subscriptions.forEach(x -> all.addAll(of(x)));
+        List.of(Topics.EVENTS, Topics.COMMANDS).forEach(channel -> all.addAll(channelTopics(channel)));
+        subscriptions.forEach(channel -> all.addAll(channelTopics(channel)));
         return List.copyOf(all);
     }
 
     /** Returns the topics that the executor reads or writes, except destinations. */
-    public List<TopicSpec> executor(List<String> subscriptions) {
+    public List<TopicSpec> executorTopics(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(commands(), operations()));
         Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream())
-                .forEach(x -> all.addAll(List.of(retry(x), redelivery(x))));
+                .forEach(channel -> all.addAll(List.of(retry(channel), redelivery(channel))));
         return List.copyOf(all);
     }
 
     /** Returns the topics of all parts. */
     public List<TopicSpec> all(List<String> subscriptions) {
-        return Stream.of(engine(), router(subscriptions), executor(subscriptions))
+        return Stream.of(engineTopics(), routerTopics(subscriptions), executorTopics(subscriptions))
                 .flatMap(List::stream)
                 .distinct()
                 .toList();
@@ -69,65 +69,69 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
      * count.
      */
     public TopicSpec destination(String topic) {
-        return delete(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
+        return retentionSpec(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
     /** The topic of captured outbox rows. */
     public TopicSpec rawEvents() {
-        return delete(topics.rawEvents(), config.rawRetention().toMillis(), config.maxMessageBytes());
+        return retentionSpec(topics.rawEvents(), config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
     /** The topic of captured command rows and control messages. */
     public TopicSpec rawCommands() {
-        return delete(topics.rawCommands(), config.rawRetention().toMillis(), config.maxMessageBytes());
+        return retentionSpec(topics.rawCommands(), config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
     /** The topic of commands that are due. */
     public TopicSpec commands() {
-        return delete(topics.commands(), config.rawRetention().toMillis(), config.maxCarriedBytes());
+        return retentionSpec(topics.commands(), config.rawRetention().toMillis(), config.maxCarriedBytes());
     }
 
     /** The topic of a channel's executor replies, replays and notices of waiting rows. */
-    public TopicSpec retry(String x) {
-        return delete(topics.retry(x), TopicSpec.FOREVER, config.maxCarriedBytes());
+    public TopicSpec retry(String channel) {
+        return retentionSpec(topics.retry(channel), TopicSpec.FOREVER, config.maxCarriedBytes());
     }
 
     /** The topic on which the router dispatches a channel's rows again. */
-    public TopicSpec redelivery(String x) {
-        return delete(topics.redelivery(x), TopicSpec.FOREVER, config.maxCarriedBytes());
+    public TopicSpec redelivery(String channel) {
+        return retentionSpec(topics.redelivery(channel), TopicSpec.FOREVER, config.maxCarriedBytes());
     }
 
     /** The topic of a channel's dead letters, partitioned by row id. */
-    public TopicSpec deadLetters(String x) {
-        return compact(topics.deadLetters(x), Cleanup.COMPACT_DELAYED, config.partitions(), config.maxCarriedBytes())
-                .growable();
+    public TopicSpec deadLetters(String channel) {
+        return compactedSpec(
+                        topics.deadLetters(channel),
+                        Cleanup.COMPACT_DELAYED,
+                        config.partitions(),
+                        config.maxCarriedBytes())
+                .allowingMorePartitions();
     }
 
     /** The topic of copies of delivered events. */
     public TopicSpec auditFeed() {
-        return delete(topics.auditFeed(), config.rawRetention().toMillis(), config.maxCarriedBytes())
-                .growable();
+        return retentionSpec(topics.auditFeed(), config.rawRetention().toMillis(), config.maxCarriedBytes())
+                .allowingMorePartitions();
     }
 
     /** The topic of the engines' WAL positions. */
     public TopicSpec positions() {
-        return compact(topics.positions(), Cleanup.COMPACT, 1, config.maxMessageBytes())
-                .growable();
+        return compactedSpec(topics.positions(), Cleanup.COMPACT, 1, config.maxMessageBytes())
+                .allowingMorePartitions();
     }
 
     /** The topic of operator actions and internal state, such as offset checkpoints. */
     public TopicSpec operations() {
-        return compact(topics.operations(), Cleanup.COMPACT, 1, config.maxMessageBytes())
-                .growable();
+        return compactedSpec(topics.operations(), Cleanup.COMPACT, 1, config.maxMessageBytes())
+                .allowingMorePartitions();
     }
 
-    private List<TopicSpec> of(String x) {
-        return x.equals(Topics.EVENTS)
-                ? List.of(retry(x), deadLetters(x))
-                : List.of(retry(x), redelivery(x), deadLetters(x));
+    private List<TopicSpec> channelTopics(String channel) {
+        return channel.equals(Topics.EVENTS)
+                ? List.of(retry(channel), deadLetters(channel))
+                : List.of(retry(channel), redelivery(channel), deadLetters(channel));
     }
 
-    private TopicSpec delete(String name, long retentionMs, int maxMessageBytes) {
+    private TopicSpec retentionSpec(String name, long retentionMs, int maxMessageBytes) {
         return new TopicSpec(
                 name,
                 config.partitions(),
@@ -138,7 +142,7 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
                 maxMessageBytes);
     }
 
-    TopicSpec compact(String name, Cleanup cleanup, int partitions, int maxMessageBytes) {
+    TopicSpec compactedSpec(String name, Cleanup cleanup, int partitions, int maxMessageBytes) {
         return new TopicSpec(
                 name,
                 partitions,

@@ -27,9 +27,9 @@ public final class TopicGeneration {
      */
     public static int of(String topic, Admin admin, KafkaConfig kafka, String operationsTopic) {
         OperationsTopic operations = new OperationsTopic(kafka, operationsTopic);
-        Optional<String[]> stored = operations.value("generation/" + topic).map(text -> text.split(" ", -1));
+        Optional<String[]> stored = operations.get("generation/" + topic).map(text -> text.split(" ", -1));
         String id = Objects.requireNonNull(
-                        Ask.await(admin.describeTopics(List.of(topic)).allTopicNames())
+                        AdminCalls.await(admin.describeTopics(List.of(topic)).allTopicNames())
                                 .get(topic))
                 .topicId()
                 .toString();

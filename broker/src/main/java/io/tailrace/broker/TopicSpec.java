@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param retentionMs applies only to {@link Cleanup#DELETE}; {@link #FOREVER} for no limit
  * @param maxMessageBytes the size of the largest batch that the topic must accept
- * @param mayGrow whether more partitions are accepted, because no order depends on their count
+ * @param allowsMorePartitions whether more partitions are accepted, because no order depends on their count
  */
 public record TopicSpec(
         String name,
@@ -27,7 +27,7 @@ public record TopicSpec(
         Cleanup cleanup,
         long retentionMs,
         int maxMessageBytes,
-        boolean mayGrow) {
+        boolean allowsMorePartitions) {
 
     /** Kafka's value for unlimited retention. */
     public static final long FOREVER = -1;
@@ -60,13 +60,13 @@ public record TopicSpec(
     }
 
     /** The actual configuration of a topic. Contains only the settings that the cluster reports. */
-    record Found(int partitions, int replication, Map<String, String> settings) {}
+    record ActualTopic(int partitions, int replication, Map<String, String> settings) {}
 
     /** A topic setting that differs from its required value, with the command or advice that fixes it. */
-    record Mismatch(String topic, String setting, String wanted, String found, String mendedBy) {
+    record Mismatch(String topic, String setting, String required, String actual, String fix) {
 
         String message() {
-            return "topic %s: %s must be %s, is %s. %s".formatted(topic, setting, wanted, found, mendedBy);
+            return "topic %s: %s must be %s, is %s. %s".formatted(topic, setting, required, actual, fix);
         }
     }
 
@@ -88,12 +88,12 @@ public record TopicSpec(
     }
 
     /** Returns a copy that accepts added partitions. */
-    TopicSpec growable() {
+    TopicSpec allowingMorePartitions() {
         return new TopicSpec(
                 name, partitions, replication, minInsyncReplicas, cleanup, retentionMs, maxMessageBytes, true);
     }
 
-    NewTopic toCreate() {
+    NewTopic toNewTopic() {
         return new NewTopic(name, partitions, (short) replication).configs(settingsToCreate());
     }
 
@@ -125,7 +125,7 @@ public record TopicSpec(
     }
 
     /** Returns the {@code kafka-topics.sh} command that creates this topic. */
-    public String createdBy(String bootstrapServers) {
+    public String createCommand(String bootstrapServers) {
         StringBuilder command = new StringBuilder(
                 "kafka-topics.sh --bootstrap-server %s --create --topic %s --partitions %s --replication-factor %s"
                         .formatted(bootstrapServers, name, partitions, replication));
@@ -136,93 +136,93 @@ public record TopicSpec(
     }
 
     /** Returns the differences from this spec, in the order in which to fix them. */
-    List<Mismatch> compare(Found found, String bootstrapServers) {
+    List<Mismatch> compare(ActualTopic actual, String bootstrapServers) {
         List<Mismatch> mismatches = new ArrayList<>();
-        if (mayGrow ? found.partitions() < partitions : found.partitions() != partitions) {
+        if (allowsMorePartitions ? actual.partitions() < partitions : actual.partitions() != partitions) {
             mismatches.add(new Mismatch(
                     name,
                     "partitions",
                     Integer.toString(partitions),
-                    Integer.toString(found.partitions()),
+                    Integer.toString(actual.partitions()),
                     "Changing the count moves keys to other partitions and breaks their order:"
                             + " set topics.partitions back to the count of the topics that hold data, or delete this"
                             + " topic if it is empty: kafka-topics.sh --bootstrap-server %s --delete --topic %s"
                                     .formatted(bootstrapServers, name)));
         }
-        if (found.replication() < replication) {
+        if (actual.replication() < replication) {
             mismatches.add(new Mismatch(
                     name,
                     "replication",
                     replication + " or more",
-                    Integer.toString(found.replication()),
+                    Integer.toString(actual.replication()),
                     "Raise it with kafka-reassign-partitions.sh --bootstrap-server %s, or lower topics.replication"
                             .formatted(bootstrapServers)));
         }
-        settings().forEach((setting, wanted) -> {
-            String value = found.settings().get(setting);
+        settings().forEach((setting, required) -> {
+            String value = actual.settings().get(setting);
             // A setting that the cluster does not report can be neither checked nor changed.
-            if (value != null && !suffices(setting, wanted, value)) {
+            if (value != null && !satisfies(setting, required, value)) {
                 mismatches.add(new Mismatch(
                         name,
                         setting,
-                        wanted + (isLeast(setting) ? " or more" : ""),
+                        required + (isMinimum(setting) ? " or more" : ""),
                         value,
                         "Fix it with: kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config %s=%s"
-                                .formatted(bootstrapServers, name, setting, wanted)));
+                                .formatted(bootstrapServers, name, setting, required)));
             }
         });
         return mismatches;
     }
 
     /** Returns the required settings that the cluster does not report. */
-    List<String> untold(Found found) {
+    List<String> unreportedSettings(ActualTopic actual) {
         return settings().keySet().stream()
-                .filter(setting -> !found.settings().containsKey(setting))
+                .filter(setting -> !actual.settings().containsKey(setting))
                 .toList();
     }
 
     /**
      * Whether a topic may be created without a setting that the cluster rejects.
      *
-     * @param instead the value that applies then; null if the cluster does not report it
+     * @param clusterDefault the value that applies then; null if the cluster does not report it
      */
-    static boolean mayLeaveOut(String setting, String wanted, @Nullable String instead) {
-        if (instead == null) {
-            return !setting.equals(TopicConfig.RETENTION_MS_CONFIG) && !wanted.equals(Cleanup.COMPACT.policy());
+    static boolean mayOmit(String setting, String required, @Nullable String clusterDefault) {
+        if (clusterDefault == null) {
+            return !setting.equals(TopicConfig.RETENTION_MS_CONFIG) && !required.equals(Cleanup.COMPACT.policy());
         }
-        boolean isChecked = isLeast(setting)
+        boolean isChecked = isMinimum(setting)
                 || setting.equals(TopicConfig.CLEANUP_POLICY_CONFIG)
                 || setting.equals(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
-        return !isChecked || suffices(setting, wanted, instead);
+        return !isChecked || satisfies(setting, required, clusterDefault);
     }
 
     /** Returns a message suffix naming the Tailrace key that controls a topic setting; empty if there is none. */
-    static String otherFix(String setting, String wanted) {
+    static String alternativeFix(String setting, String required) {
         return switch (setting) {
             case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> ", or change topics.min-insync-replicas";
             case TopicConfig.MAX_MESSAGE_BYTES_CONFIG -> ", or lower topics.max-message-bytes";
             case TopicConfig.RETENTION_MS_CONFIG ->
-                wanted.equals(Long.toString(FOREVER)) ? "" : ", or lower topics.raw-retention";
+                required.equals(Long.toString(FOREVER)) ? "" : ", or lower topics.raw-retention";
             default -> "";
         };
     }
 
-    private static boolean suffices(String setting, String wanted, String found) {
-        if (!isLeast(setting)) {
-            return wanted.equals(found);
+    private static boolean satisfies(String setting, String required, String actual) {
+        if (!isMinimum(setting)) {
+            return required.equals(actual);
         }
-        long least = Long.parseLong(wanted);
+        long minimum = Long.parseLong(required);
         long value;
         try {
-            value = Long.parseLong(found);
-        } catch (NumberFormatException notANumber) {
+            value = Long.parseLong(actual);
+        } catch (NumberFormatException e) {
             return false;
         }
         boolean unlimited = isRetention(setting) && value == FOREVER;
-        return unlimited || (!(isRetention(setting) && least == FOREVER) && value >= least);
+        return unlimited || (!(isRetention(setting) && minimum == FOREVER) && value >= minimum);
     }
 
-    private static boolean isLeast(String setting) {
+    private static boolean isMinimum(String setting) {
         return isRetention(setting)
                 || setting.equals(TopicConfig.MAX_MESSAGE_BYTES_CONFIG)
                 || setting.equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);

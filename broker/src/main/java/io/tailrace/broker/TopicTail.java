@@ -17,20 +17,20 @@ public final class TopicTail {
     /**
      * Passes the newest records of each partition to the reader. Reads nothing if the topic is missing.
      *
-     * @param most divided evenly among the partitions; transaction markers and aborted records count toward it
-     * @param patience the maximum wait for the next record
+     * @param maxRecords divided evenly among the partitions; transaction markers and aborted records count toward it
+     * @param timeout the maximum wait for the next record
      */
     public static void read(
             KafkaConfig kafka,
             String topic,
-            int most,
-            Duration patience,
-            Consumer<ConsumerRecord<byte[], byte[]>> taker) {
-        try (Admin admin = Clients.admin(kafka);
-                TopicScan scan = new TopicScan(kafka, Map.of())) {
-            if (!Ask.existing(admin, List.of(topic)).isEmpty()) {
-                Map<TopicPartition, Long> ends = scan.ends(scan.partitions(topic));
-                scan.read(scan.before(ends, Math.max(1, most / ends.size())), ends, patience, taker);
+            int maxRecords,
+            Duration timeout,
+            Consumer<ConsumerRecord<byte[], byte[]>> reader) {
+        try (Admin admin = KafkaClients.admin(kafka);
+                TopicScanner scan = new TopicScanner(kafka, Map.of())) {
+            if (!AdminCalls.describeExisting(admin, List.of(topic)).isEmpty()) {
+                Map<TopicPartition, Long> ends = scan.endOffsets(scan.partitions(topic));
+                scan.read(scan.offsetsBefore(ends, Math.max(1, maxRecords / ends.size())), ends, timeout, reader);
             }
         }
     }

@@ -28,7 +28,7 @@ class TopicSpecTest {
 
     @Test
     void createCommandIsLocaleIndependent() throws Exception {
-        assertThat(PersianLocale.during(() -> catalog.rawEvents().createdBy(SERVERS)))
+        assertThat(PersianLocale.during(() -> catalog.rawEvents().createCommand(SERVERS)))
                 .contains("--partitions 12 --replication-factor 3");
     }
 
@@ -39,7 +39,8 @@ class TopicSpecTest {
         settings.put("retention.ms", "-1");
         settings.put("max.message.bytes", "99999999");
         settings.put("min.insync.replicas", "3");
-        assertThat(spec.compare(new TopicSpec.Found(12, 5, settings), SERVERS)).isEmpty();
+        assertThat(spec.compare(new TopicSpec.ActualTopic(12, 5, settings), SERVERS))
+                .isEmpty();
     }
 
     @Test
@@ -51,7 +52,7 @@ class TopicSpecTest {
         settings.put("retention.bytes", "1000");
         settings.put("max.message.bytes", "1000");
         settings.put("min.insync.replicas", "1");
-        List<String> messages = spec.compare(new TopicSpec.Found(6, 1, settings), SERVERS).stream()
+        List<String> messages = spec.compare(new TopicSpec.ActualTopic(6, 1, settings), SERVERS).stream()
                 .map(TopicSpec.Mismatch::message)
                 .toList();
         assertThat(messages).hasSize(7);
@@ -71,9 +72,10 @@ class TopicSpecTest {
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.remove("min.insync.replicas");
         settings.remove("unclean.leader.election.enable");
-        TopicSpec.Found found = new TopicSpec.Found(12, 3, settings);
+        TopicSpec.ActualTopic found = new TopicSpec.ActualTopic(12, 3, settings);
         assertThat(spec.compare(found, SERVERS)).isEmpty();
-        assertThat(spec.untold(found)).containsExactly("min.insync.replicas", "unclean.leader.election.enable");
+        assertThat(spec.unreportedSettings(found))
+                .containsExactly("min.insync.replicas", "unclean.leader.election.enable");
     }
 
     @Test
@@ -81,7 +83,7 @@ class TopicSpecTest {
         TopicSpec spec = catalog.retry("commands");
         Map<String, String> settings = new HashMap<>(spec.settings());
         settings.put("retention.ms", "999999999999");
-        assertThat(spec.compare(new TopicSpec.Found(12, 3, settings), SERVERS))
+        assertThat(spec.compare(new TopicSpec.ActualTopic(12, 3, settings), SERVERS))
                 .singleElement()
                 .satisfies(mismatch -> assertThat(mismatch.setting()).isEqualTo("retention.ms"));
     }
@@ -89,7 +91,7 @@ class TopicSpecTest {
     @Test
     void downstreamTopicsAllowLargerRecordsThanRawTopics() {
         int raw = catalog.rawEvents().maxMessageBytes();
-        assertThat(catalog.router(List.of("billing")))
+        assertThat(catalog.routerTopics(List.of("billing")))
                 .filteredOn(
                         spec -> !spec.name().contains(".raw.") && !spec.name().equals("shop.operations"))
                 .allSatisfy(spec -> assertThat(spec.maxMessageBytes()).isGreaterThanOrEqualTo(raw + 64 * 1024));
@@ -97,7 +99,7 @@ class TopicSpecTest {
 
     @Test
     void deadLetterTopicIsCreatedCompacted() {
-        assertThat(catalog.deadLetters("events").createdBy(SERVERS))
+        assertThat(catalog.deadLetters("events").createCommand(SERVERS))
                 .isEqualTo("kafka-topics.sh --bootstrap-server kafka:9092 --create --topic shop.events.dlq --partitions"
                         + " 12 --replication-factor 3 --config cleanup.policy=compact --config"
                         + " compression.type=producer --config max.message.bytes=1114112 --config"
@@ -105,7 +107,7 @@ class TopicSpecTest {
                         + " min.insync.replicas=2 --config unclean.leader.election.enable=false");
     }
 
-    private static TopicSpec.Found asSpecified(TopicSpec spec) {
-        return new TopicSpec.Found(spec.partitions(), spec.replication(), spec.settings());
+    private static TopicSpec.ActualTopic asSpecified(TopicSpec spec) {
+        return new TopicSpec.ActualTopic(spec.partitions(), spec.replication(), spec.settings());
     }
 }

@@ -1,19 +1,19 @@
 package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.KafkaCheck;
+import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.engine.EngineRun.NotNow;
-import io.tailrace.engine.publish.BatchWatcher;
-import io.tailrace.engine.publish.Progress;
-import io.tailrace.engine.source.Lease;
-import io.tailrace.engine.source.Preflight;
-import io.tailrace.engine.source.SlotWatch;
-import io.tailrace.engine.source.Source;
+import io.tailrace.engine.EngineRun.RetriableStartException;
+import io.tailrace.engine.publish.BatchListener;
+import io.tailrace.engine.publish.CaptureProgress;
+import io.tailrace.engine.source.PreflightCheck;
+import io.tailrace.engine.source.SlotLease;
+import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceConnections;
+import io.tailrace.engine.source.SourceDatabase;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -43,22 +43,22 @@ public final class CdcEngine implements Part {
 
     private static final Logger LOG = LoggerFactory.getLogger(CdcEngine.class);
 
-    private static final Duration STANDBY_PAUSE = Duration.ofMillis(250);
+    private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(250);
 
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(500);
 
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(15);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(15);
 
     /** How long {@link #start} blocks. An outage is detected sooner; a slower start continues in the background. */
-    private static final Duration START_PATIENCE = Duration.ofSeconds(20);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(20);
 
     /** A run that lasted this long started successfully, so its failure resets the backoff. */
-    private static final Duration SETTLED = Duration.ofSeconds(30);
+    private static final Duration BACKOFF_RESET_AFTER = Duration.ofSeconds(30);
 
     /** Added to the stop timeout for everything other than Debezium. */
     private static final Duration STOP_MARGIN = Duration.ofMillis(500);
 
-    private static final Duration STOP_LOOK = Duration.ofMillis(100);
+    private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(100);
 
     /** Exit code of a process that was halted because Debezium did not stop. The process should be restarted. */
     public static final int HALT_STATUS = 70;
@@ -68,10 +68,10 @@ public final class CdcEngine implements Part {
     private final TailraceConfig config;
     private final EngineMetrics metrics;
     private final Runnable halt;
-    private final BatchWatcher watcher;
+    private final BatchListener listener;
     private final SourceConnections connections;
-    private final Progress progress;
-    private final Source source;
+    private final CaptureProgress progress;
+    private final SourceDatabase source;
     private final Thread supervisor;
     private final CountDownLatch closing = new CountDownLatch(1);
     private final AtomicBoolean started = new AtomicBoolean();
@@ -79,28 +79,28 @@ public final class CdcEngine implements Part {
 
     // Guards the flag below. The supervisor may be interrupted in a call that an outage can block, but never while it
     // stops a run gracefully.
-    private final Object interruption = new Object();
+    private final Object interruptLock = new Object();
     private boolean interruptible;
 
     private final EngineState state;
-    private final Lease.Candidate candidate;
-    private final SlotWatch watch;
-    private final Rehearsal rehearsal;
+    private final SlotLease.Candidate candidate;
+    private final SlotMonitor slotMonitor;
+    private final StandbyCheck standbyCheck;
 
     /** Whether the caller of {@link #start} still waits for the first outcome. */
-    private volatile boolean awaited = true;
+    private volatile boolean callerWaiting = true;
 
     // Lets close() check whether a run may still hold the slot.
-    private volatile @Nullable EngineRun current;
+    private volatile @Nullable EngineRun currentRun;
 
     /** Creates an engine that halts the JVM if Debezium does not stop in time. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock) {
-        this(config, registry, clock, BatchWatcher.NOBODY);
+        this(config, registry, clock, BatchListener.NONE);
     }
 
     /** Creates an engine that also reports each step of each batch to a listener. */
-    public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, BatchWatcher watcher) {
-        this(config, registry, clock, HALT, watcher, EngineState.SHORTEST_SILENCE);
+    public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, BatchListener listener) {
+        this(config, registry, clock, HALT, listener, EngineState.MIN_STALL_TIMEOUT);
     }
 
     /**
@@ -110,29 +110,29 @@ public final class CdcEngine implements Part {
      *     server's timeouts, so another engine can take over only after this process exits.
      */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, Runnable halt) {
-        this(config, registry, clock, halt, BatchWatcher.NOBODY, EngineState.SHORTEST_SILENCE);
+        this(config, registry, clock, halt, BatchListener.NONE, EngineState.MIN_STALL_TIMEOUT);
     }
 
-    /** @param shortestSilence lower bound of the stall timeout, regardless of the heartbeat interval */
+    /** @param minStallTimeout lower bound of the stall timeout, regardless of the heartbeat interval */
     CdcEngine(
             TailraceConfig config,
             MeterRegistry registry,
             Clock clock,
             Runnable halt,
-            BatchWatcher watcher,
-            Duration shortestSilence) {
+            BatchListener listener,
+            Duration minStallTimeout) {
         this.config = Objects.requireNonNull(config);
         this.halt = Objects.requireNonNull(halt);
-        this.watcher = Objects.requireNonNull(watcher);
+        this.listener = Objects.requireNonNull(listener);
         this.connections = new SourceConnections(config.source());
-        Preflight preflight = Preflight.of(config);
-        this.source = new Source(connections, preflight);
-        this.watch = new SlotWatch(connections, preflight, clock);
-        this.progress = new Progress(clock, watch::figures);
-        this.state = new EngineState(config.slot(), config.engine(), progress, shortestSilence);
+        PreflightCheck preflight = PreflightCheck.of(config);
+        this.source = new SourceDatabase(connections, preflight);
+        this.slotMonitor = new SlotMonitor(connections, preflight, clock);
+        this.progress = new CaptureProgress(clock, slotMonitor::stats);
+        this.state = new EngineState(config.slot(), config.engine(), progress, minStallTimeout);
         this.metrics = new EngineMetrics(registry, config.slot(), progress, state::health);
-        this.candidate = new Lease.Candidate(connections, config.slot());
-        this.rehearsal = new Rehearsal(config, source);
+        this.candidate = new SlotLease.Candidate(connections, config.slot());
+        this.standbyCheck = new StandbyCheck(config, source);
         this.supervisor = new Thread(this::supervise, "tailrace-engine-" + config.slot());
     }
 
@@ -143,19 +143,19 @@ public final class CdcEngine implements Part {
 
     @Override
     public void start() {
-        KafkaCheck.require(config.kafka());
+        KafkaPropertiesValidator.requireValid(config.kafka());
         if (!started.compareAndSet(false, true) || isClosing()) {
             throw new IllegalStateException("an engine can be started only once, and not after close()");
         }
-        state.become(Health.State.STARTING, "");
-        watch.start(config.engine().heartbeatInterval());
+        state.transitionTo(Health.State.STARTING, "");
+        slotMonitor.start(config.engine().heartbeatInterval());
         supervisor.start();
         try {
-            firstOutcome.get(START_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            firstOutcome.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof StartRefused refused ? refused : new IllegalStateException(e.getCause());
         } catch (TimeoutException stillTrying) {
-            awaited = false;
+            callerWaiting = false;
             LOG.warn("The engine is slow to start; the start continues in the background: slot={}", config.slot());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -164,14 +164,14 @@ public final class CdcEngine implements Part {
 
     @Override
     public Health health() {
-        return rehearsal.addResult(state.health());
+        return standbyCheck.addResult(state.health());
     }
 
     @Override
     public void close() {
         closing.countDown();
         if (!started.get()) {
-            state.become(Health.State.STOPPED, "");
+            state.transitionTo(Health.State.STOPPED, "");
             return;
         }
         try {
@@ -180,7 +180,7 @@ public final class CdcEngine implements Part {
             Thread.currentThread().interrupt();
         } finally {
             // Closed last: the slot of a failed engine retains WAL, and the metrics must keep showing that.
-            watch.close();
+            slotMonitor.close();
             connections.abort();
         }
     }
@@ -190,15 +190,15 @@ public final class CdcEngine implements Part {
                 + config.engine().stopTimeout().plus(STOP_MARGIN).toNanos();
         do {
             // Aborts calls that an outage blocks. Repeated, because a call may swallow an interrupt.
-            synchronized (interruption) {
+            synchronized (interruptLock) {
                 if (interruptible) {
                     connections.abort();
                     supervisor.interrupt();
                 }
             }
-            supervisor.join(STOP_LOOK.toMillis());
+            supervisor.join(STOP_POLL_INTERVAL.toMillis());
         } while (supervisor.isAlive() && System.nanoTime() - deadline < 0);
-        EngineRun run = current;
+        EngineRun run = currentRun;
         if (supervisor.isAlive() && run != null && run.mayHoldSlot()) {
             haltNow("the engine");
         } else if (supervisor.isAlive()) {
@@ -209,36 +209,36 @@ public final class CdcEngine implements Part {
     }
 
     private void supervise() {
-        Duration pause = FIRST_PAUSE;
+        Duration delay = INITIAL_BACKOFF;
         try {
             while (!isClosing()) {
-                long began = System.nanoTime();
-                String failure = attempt();
+                long startNanos = System.nanoTime();
+                String failure = acquireLeaseAndRun();
                 if (isClosing()) {
                     break;
                 }
                 if (!failure.isEmpty()) {
-                    state.become(Health.State.WAITING, failure);
+                    state.transitionTo(Health.State.WAITING, failure);
                     firstOutcome.complete(true);
-                    if (System.nanoTime() - began > SETTLED.toNanos()) {
-                        pause = FIRST_PAUSE;
+                    if (System.nanoTime() - startNanos > BACKOFF_RESET_AFTER.toNanos()) {
+                        delay = INITIAL_BACKOFF;
                     }
-                    metrics.rebuild();
-                    sleep(pause);
-                    pause = pause.multipliedBy(2).compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
+                    metrics.recordRestart();
+                    sleep(delay);
+                    delay = delay.multipliedBy(2).compareTo(MAX_BACKOFF) < 0 ? delay.multipliedBy(2) : MAX_BACKOFF;
                 } else {
-                    pause = FIRST_PAUSE;
-                    sleep(STANDBY_PAUSE);
+                    delay = INITIAL_BACKOFF;
+                    sleep(LEASE_POLL_INTERVAL);
                 }
             }
-            state.become(Health.State.STOPPED, "");
+            state.transitionTo(Health.State.STOPPED, "");
         } catch (StartRefused refused) {
-            state.giveUp(String.valueOf(refused.getMessage()), awaited && !firstOutcome.isDone());
+            state.fail(String.valueOf(refused.getMessage()), callerWaiting && !firstOutcome.isDone());
             firstOutcome.completeExceptionally(refused);
-        } catch (RuntimeException | Error bug) {
-            LOG.error("The engine stopped after an unexpected error; restart the process: slot={}", config.slot(), bug);
-            state.become(Health.State.FAILED, bug.toString());
-            firstOutcome.completeExceptionally(bug);
+        } catch (RuntimeException | Error e) {
+            LOG.error("The engine stopped after an unexpected error; restart the process: slot={}", config.slot(), e);
+            state.transitionTo(Health.State.FAILED, e.toString());
+            firstOutcome.completeExceptionally(e);
         } finally {
             candidate.close();
             firstOutcome.complete(true);
@@ -246,82 +246,85 @@ public final class CdcEngine implements Part {
     }
 
     /** Executes one run under the lease. Returns why it ended; empty if another engine holds the lease. */
-    private String attempt() {
+    private String acquireLeaseAndRun() {
         try {
-            beInterruptible(true);
-            Optional<Lease> taken = candidate.tryTake();
-            if (taken.isEmpty()) {
+            setInterruptible(true);
+            Optional<SlotLease> acquired = candidate.tryAcquire();
+            if (acquired.isEmpty()) {
                 standBy();
                 return "";
             }
-            try (Lease lease = taken.get()) {
-                metrics.lease(true);
+            try (SlotLease lease = acquired.get()) {
+                metrics.setLeaseHeld(true);
                 return run(lease);
             } finally {
-                metrics.lease(false);
+                metrics.setLeaseHeld(false);
             }
         } catch (SQLException e) {
-            return sqlFailure(e);
+            return describeOrRefuse(e);
         } finally {
-            beInterruptible(false);
+            setInterruptible(false);
         }
     }
 
     private void standBy() {
-        String holder = "another engine holds the lease of slot " + config.slot();
+        String detail = "another engine holds the lease of slot " + config.slot();
         if (state.health().state() != Health.State.STANDBY) {
-            state.become(Health.State.STANDBY, holder);
+            state.transitionTo(Health.State.STANDBY, detail);
             firstOutcome.complete(true);
         }
         // The check is repeated until it passes. Until then the health detail shows why a takeover would fail.
-        rehearsal
-                .look()
-                .ifPresent(obstacle -> state.become(
+        standbyCheck
+                .poll()
+                .ifPresent(problem -> state.transitionTo(
                         Health.State.STANDBY,
-                        obstacle.isEmpty() ? holder : holder + "; this standby could not take over: " + obstacle));
+                        problem.isEmpty() ? detail : detail + "; this standby could not take over: " + problem));
     }
 
-    private String run(Lease lease) {
-        EngineRun run = new EngineRun(config, source, watch, progress, metrics, watcher);
-        current = run;
+    private String run(SlotLease lease) {
+        EngineRun run = new EngineRun(config, source, slotMonitor, progress, metrics, listener);
+        currentRun = run;
         try {
-            state.become(Health.State.STARTING, "");
+            state.transitionTo(Health.State.STARTING, "");
             run.start(lease);
-            beInterruptible(false);
-            state.become(Health.State.STARTING, "slot " + config.slot() + ": resuming from the last position");
+            setInterruptible(false);
+            state.transitionTo(Health.State.STARTING, "slot " + config.slot() + ": resuming from the last position");
             firstOutcome.complete(true);
             return awaitEnd(run, lease);
-        } catch (NotNow notNow) {
+        } catch (RetriableStartException notNow) {
             return String.valueOf(notNow.getMessage());
         } catch (SQLException e) {
-            return sqlFailure(e);
+            return describeOrRefuse(e);
         } catch (StartRefused refused) {
             throw refused;
         } catch (RuntimeException e) {
             LOG.debug("Engine run failed to start: slot={}", config.slot(), e);
-            return Causes.describe(e, config.kafka());
+            return FailureMessages.describe(e, config.kafka());
         } finally {
-            beInterruptible(false);
+            setInterruptible(false);
             stop(run);
         }
     }
 
-    private String awaitEnd(EngineRun run, Lease lease) {
+    private String awaitEnd(EngineRun run, SlotLease lease) {
         CompletableFuture<String> end = run.ended();
         var unusedLease = lease.lost().thenAccept(cause -> end.complete("the lease is lost: " + cause));
 
-        Silence silence = new Silence(config.slot(), state.silence(), this::heartbeat, state);
-        boolean arrived = false;
+        StallDetector stallDetector =
+                new StallDetector(config.slot(), state.stallTimeout(), this::writeHeartbeat, state);
+        boolean streaming = false;
         while (!isClosing()) {
             try {
                 return end.get(100, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {
-                if (!arrived && progress.hasArrived()) {
-                    arrived = true;
-                    run.arrived();
-                    state.become(Health.State.READY, "");
+                if (!streaming && progress.hasReceived()) {
+                    streaming = true;
+                    run.completeStartup();
+                    state.transitionTo(Health.State.READY, "");
                 }
-                silence.look(Silence.Run.of(progress), System.nanoTime()).ifPresent(end::complete);
+                stallDetector
+                        .check(StallDetector.StreamSample.of(progress), System.nanoTime())
+                        .ifPresent(end::complete);
             } catch (ExecutionException | InterruptedException e) {
                 return e.toString();
             }
@@ -329,12 +332,12 @@ public final class CdcEngine implements Part {
         return "stopped";
     }
 
-    private void heartbeat() throws SQLException {
-        beInterruptible(true);
+    private void writeHeartbeat() throws SQLException {
+        setInterruptible(true);
         try {
-            source.heartbeat();
+            source.writeHeartbeat();
         } finally {
-            beInterruptible(false);
+            setInterruptible(false);
         }
     }
 
@@ -344,33 +347,33 @@ public final class CdcEngine implements Part {
                 haltNow("Debezium");
                 return;
             }
-            current = null;
+            currentRun = null;
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void haltNow(String what) {
+    private void haltNow(String component) {
         LOG.error(
                 "{} has not stopped within {} s and still holds the slot; the process is halted: slot={}",
-                what,
+                component,
                 config.engine().stopTimeout().toSeconds(),
                 config.slot());
         halt.run();
     }
 
     /** An error that needs an operator refuses the first start. Later it is retried, as for a password rotation. */
-    private String sqlFailure(SQLException e) {
-        if (Causes.needsSomebody(e) && !firstOutcome.isDone()) {
-            throw Causes.refused(config.source(), e);
+    private String describeOrRefuse(SQLException e) {
+        if (FailureMessages.needsOperator(e) && !firstOutcome.isDone()) {
+            throw FailureMessages.toRefusal(config.source(), e);
         }
-        return Causes.describe(config.source(), e);
+        return FailureMessages.describe(config.source(), e);
     }
 
-    private void beInterruptible(boolean may) {
-        synchronized (interruption) {
-            interruptible = may;
-            if (!may) {
+    private void setInterruptible(boolean allowed) {
+        synchronized (interruptLock) {
+            interruptible = allowed;
+            if (!allowed) {
                 // Clears a late interrupt, which would disturb the graceful stop that follows.
                 var unused = Thread.interrupted();
             }
@@ -381,9 +384,9 @@ public final class CdcEngine implements Part {
         return closing.getCount() == 0;
     }
 
-    private void sleep(Duration pause) {
+    private void sleep(Duration delay) {
         try {
-            var unused = closing.await(pause.toMillis(), TimeUnit.MILLISECONDS);
+            var unused = closing.await(delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException interrupted) {
             closing.countDown();
         }

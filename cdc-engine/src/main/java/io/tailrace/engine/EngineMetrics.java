@@ -7,10 +7,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.Health;
-import io.tailrace.engine.StartSteps.Step;
+import io.tailrace.engine.StartupTimer.StartupStep;
 import io.tailrace.engine.publish.BatchPublisher;
-import io.tailrace.engine.publish.Progress;
-import io.tailrace.engine.source.SlotFigures;
+import io.tailrace.engine.publish.CaptureProgress;
+import io.tailrace.engine.source.SlotStats;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -29,31 +29,31 @@ public final class EngineMetrics {
 
     public static final String PREFIX = "tailrace.engine.";
 
-    private final Progress progress;
+    private final CaptureProgress progress;
     private final MeterRegistry registry;
     private final Tags tags;
     private final Counter rows;
     private final Counter batches;
-    private final Counter rebuilds;
+    private final Counter restarts;
     private final Counter skipped;
     private final Counter omitted;
     private final DistributionSummary batchSize;
     private final Timer batchDuration;
     private final Timer commitToRaw;
-    private final Map<Step, Timer> startSteps = new EnumMap<>(Step.class);
+    private final Map<StartupStep, Timer> startSteps = new EnumMap<>(StartupStep.class);
 
     private final Supplier<Health> health;
 
     private volatile boolean leaseHeld;
 
-    EngineMetrics(MeterRegistry registry, String slot, Progress progress, Supplier<Health> health) {
+    EngineMetrics(MeterRegistry registry, String slot, CaptureProgress progress, Supplier<Health> health) {
         this.progress = progress;
         this.health = health;
         this.registry = registry;
         this.tags = Tags.of("slot", slot);
         rows = counter("rows", "Rows and control messages committed to the raw topics");
         batches = counter("batches", "Batches processed, including those with nothing to write to Kafka");
-        rebuilds = counter("rebuilds", "Restarts of the stream after a failure");
+        restarts = counter("rebuilds", "Restarts of the stream after a failure");
         skipped =
                 counter("skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
         omitted = counter(
@@ -74,7 +74,7 @@ public final class EngineMetrics {
                 .tags(tags)
                 .publishPercentileHistogram()
                 .register(registry);
-        for (Step step : Step.values()) {
+        for (StartupStep step : StartupStep.values()) {
             startSteps.put(
                     step,
                     Timer.builder(PREFIX + "start.step")
@@ -83,11 +83,11 @@ public final class EngineMetrics {
                             .tags(tags.and("step", step.text()))
                             .register(registry));
         }
-        progressGauges();
-        slotGauges();
+        registerProgressGauges();
+        registerSlotGauges();
     }
 
-    private void progressGauges() {
+    private void registerProgressGauges() {
         gauge(
                 "heartbeat.age",
                 "seconds",
@@ -100,75 +100,76 @@ public final class EngineMetrics {
                 "progress.age",
                 "seconds",
                 "Time since the last progress in the WAL; determines readiness",
-                metrics -> seconds(metrics.progress.age()));
+                metrics -> seconds(metrics.progress.timeSinceProgress()));
         gauge(
                 "position.lsn",
                 null,
                 "LSN of the last commit published to Kafka, as a number",
                 metrics -> metrics.progress.positionLsn().map(Long::doubleValue).orElse(Double.NaN));
         gauge("lease.held", null, "1 while this engine holds the lease", metrics -> metrics.leaseHeld ? 1 : 0);
-        for (Health.State one : Health.State.values()) {
+        for (Health.State state : Health.State.values()) {
             Gauge.builder(
                             PREFIX + "state",
                             this,
-                            metrics -> metrics.health.get().state() == one ? 1 : 0)
+                            metrics -> metrics.health.get().state() == state ? 1 : 0)
                     .description("1 for the engine's current state")
-                    .tags(tags.and("state", one.name().toLowerCase(Locale.ROOT)))
+                    .tags(tags.and("state", state.name().toLowerCase(Locale.ROOT)))
                     .register(registry);
         }
     }
 
-    private void slotGauges() {
-        slotGauge("slot.retained", "bytes", "WAL that the server retains for the slot", SlotFigures::retainedBytes);
-        slotGauge("slot.unconfirmed", "bytes", "WAL after the slot's confirmed LSN", SlotFigures::unconfirmedBytes);
+    private void registerSlotGauges() {
+        slotGauge("slot.retained", "bytes", "WAL that the server retains for the slot", SlotStats::retainedBytes);
+        slotGauge("slot.unconfirmed", "bytes", "WAL after the slot's confirmed LSN", SlotStats::unconfirmedBytes);
         slotGauge(
                 "slot.safe.wal",
                 "bytes",
                 "WAL that can still be written before the slot may be invalidated; NaN if unlimited",
-                seen -> seen.safeBytes().map(Long::doubleValue).orElse(Double.NaN));
-        slotGauge("slot.active", null, "1 while a client streams from the slot", seen -> seen.active() ? 1 : 0);
+                stats -> stats.safeBytes().map(Long::doubleValue).orElse(Double.NaN));
+        slotGauge("slot.active", null, "1 while a client streams from the slot", stats -> stats.active() ? 1 : 0);
         slotGauge(
                 "slot.lost",
                 null,
                 "1 if the server has removed WAL that the slot still needed",
-                seen -> seen.isLost() ? 1 : 0);
+                stats -> stats.isLost() ? 1 : 0);
         slotGauge(
                 "position.lag",
                 "bytes",
                 "WAL written after the last commit published to Kafka; NaN on a standby",
-                seen -> progress.positionLsn()
-                        .map(lsn -> Math.max(0.0, (double) (seen.endLsn() - lsn)))
+                stats -> progress.positionLsn()
+                        .map(lsn -> Math.max(0.0, (double) (stats.endLsn() - lsn)))
                         .orElse(Double.NaN));
         slotGauge(
                 "clock.ahead",
                 "seconds",
                 "How far the database's clock is ahead of the engine's",
-                seen -> seconds(seen.clockAhead()));
+                stats -> seconds(stats.clockAhead()));
     }
 
-    void batch(BatchPublisher.Batch batch) {
+    void recordBatch(BatchPublisher.BatchStats batch) {
         batches.increment();
         skipped.increment(batch.skipped());
         omitted.increment(batch.omitted());
         if (batch.rows() > 0) {
             rows.increment(batch.rows());
             batchSize.record(batch.rows());
-            batchDuration.record(batch.took());
+            batchDuration.record(batch.duration());
             long now = progress.databaseNowMicros();
             batch.commits()
-                    .forEach(at -> commitToRaw.record(Math.max(0, now - at.commitMicros()), TimeUnit.MICROSECONDS));
+                    .forEach(commit ->
+                            commitToRaw.record(Math.max(0, now - commit.commitMicros()), TimeUnit.MICROSECONDS));
         }
     }
 
-    void startStep(Step step, Duration took) {
-        Objects.requireNonNull(startSteps.get(step)).record(took);
+    void recordStartupStep(StartupStep step, Duration duration) {
+        Objects.requireNonNull(startSteps.get(step)).record(duration);
     }
 
-    void rebuild() {
-        rebuilds.increment();
+    void recordRestart() {
+        restarts.increment();
     }
 
-    void lease(boolean held) {
+    void setLeaseHeld(boolean held) {
         leaseHeld = held;
     }
 
@@ -187,13 +188,13 @@ public final class EngineMetrics {
                 .register(registry);
     }
 
-    private void slotGauge(
-            String name, @Nullable String unit, String description, ToDoubleFunction<SlotFigures> value) {
+    private void slotGauge(String name, @Nullable String unit, String description, ToDoubleFunction<SlotStats> value) {
         gauge(
                 name,
                 unit,
                 description,
-                metrics -> metrics.progress.slot().map(value::applyAsDouble).orElse(Double.NaN));
+                metrics ->
+                        metrics.progress.slotStats().map(value::applyAsDouble).orElse(Double.NaN));
     }
 
     private static double seconds(Duration duration) {

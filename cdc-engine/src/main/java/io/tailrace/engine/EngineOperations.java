@@ -2,16 +2,16 @@ package io.tailrace.engine;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.publish.EngineTopics;
-import io.tailrace.engine.recover.Order;
-import io.tailrace.engine.recover.Recovery;
-import io.tailrace.engine.recover.Report;
-import io.tailrace.engine.source.Assessment;
-import io.tailrace.engine.source.Position;
-import io.tailrace.engine.source.Preflight;
-import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.Source;
+import io.tailrace.engine.recovery.GapRecovery;
+import io.tailrace.engine.recovery.RecoveryReport;
+import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.engine.source.PreflightCheck;
+import io.tailrace.engine.source.PreflightCheck.Problem;
+import io.tailrace.engine.source.PreflightResult;
 import io.tailrace.engine.source.SourceConnections;
-import io.tailrace.engine.source.SourceFacts;
+import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.SourceState;
+import io.tailrace.engine.source.WalPosition;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
@@ -26,13 +26,13 @@ import java.util.function.Consumer;
 public final class EngineOperations {
 
     private final TailraceConfig config;
-    private final Source source;
-    private final Preflight preflight;
+    private final SourceDatabase source;
+    private final PreflightCheck preflight;
 
     public EngineOperations(TailraceConfig config) {
         this.config = Objects.requireNonNull(config);
-        this.preflight = Preflight.of(config);
-        this.source = new Source(new SourceConnections(config.source()), preflight);
+        this.preflight = PreflightCheck.of(config);
+        this.source = new SourceDatabase(new SourceConnections(config.source()), preflight);
     }
 
     /**
@@ -46,30 +46,30 @@ public final class EngineOperations {
 
         // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
         // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.
-        SourceFacts before = source.facts();
+        SourceState before = source.readState();
         EngineTopics topics = new EngineTopics(config);
-        EngineTopics.Ids ids = topics.ids();
-        Optional<Position> last = topics.lastPosition(ids);
-        SourceFacts facts = source.facts(last).withSlot(before.slot());
-        Assessment found = preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands());
-        return words(facts.owner().isPresent() ? found.problems() : found.ofSource());
+        EngineTopics.TopicIds ids = topics.ids();
+        Optional<WalPosition> last = topics.lastPosition(ids);
+        SourceState facts = source.readState(last).withSlot(before.slot());
+        PreflightResult result = preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands());
+        return messages(facts.owner().isPresent() ? result.problems() : result.sourceProblems());
     }
 
     /** Like {@link #refusals}, but checks only the database. */
     public List<String> refusalsWithoutPosition() throws SQLException {
-        return words(source.problems());
+        return messages(source.problems());
     }
 
     /**
-     * Closes or accepts a gap so that an engine can start again; see {@link Recovery}.
+     * Closes or accepts a gap so that an engine can start again; see {@link GapRecovery}.
      *
      * @param progress receives a message for each step
      */
-    public Report recover(Order order, Clock clock, Consumer<String> progress) throws SQLException {
-        return new Recovery(config, order, clock, progress).run();
+    public RecoveryReport recover(RecoveryRequest request, Clock clock, Consumer<String> progress) throws SQLException {
+        return new GapRecovery(config, request, clock, progress).run();
     }
 
-    private static List<String> words(List<Problem> problems) {
+    private static List<String> messages(List<Problem> problems) {
         return problems.stream().map(Problem::text).toList();
     }
 }

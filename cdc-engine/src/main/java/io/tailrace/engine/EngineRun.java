@@ -2,28 +2,28 @@ package io.tailrace.engine;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.engine.StartSteps.Step;
-import io.tailrace.engine.capture.ChangeMapper;
-import io.tailrace.engine.log.CommittedOffsets;
-import io.tailrace.engine.log.DebeziumSettings;
-import io.tailrace.engine.log.LogStream;
+import io.tailrace.engine.StartupTimer.StartupStep;
+import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.BatchPublisher;
-import io.tailrace.engine.publish.BatchWatcher;
+import io.tailrace.engine.publish.CaptureProgress;
+import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
-import io.tailrace.engine.publish.Progress;
 import io.tailrace.engine.publish.RawProducer;
-import io.tailrace.engine.publish.RawSettings;
 import io.tailrace.engine.publish.ResumeCursor;
-import io.tailrace.engine.source.Assessment;
-import io.tailrace.engine.source.Lease;
-import io.tailrace.engine.source.Position;
-import io.tailrace.engine.source.Preflight;
-import io.tailrace.engine.source.Preflight.Gap;
-import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.SlotWatch;
-import io.tailrace.engine.source.Source;
-import io.tailrace.engine.source.SourceFacts;
-import io.tailrace.engine.source.SourceFacts.Owner;
+import io.tailrace.engine.source.PreflightCheck;
+import io.tailrace.engine.source.PreflightCheck.GapKind;
+import io.tailrace.engine.source.PreflightCheck.Problem;
+import io.tailrace.engine.source.PreflightResult;
+import io.tailrace.engine.source.SlotLease;
+import io.tailrace.engine.source.SlotMonitor;
+import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.SourceState;
+import io.tailrace.engine.source.SourceState.Owner;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.CommittedOffsetStore;
+import io.tailrace.engine.wal.DebeziumSettings;
+import io.tailrace.engine.wal.WalStream;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -52,49 +52,49 @@ final class EngineRun {
     private static final Logger LOG = LoggerFactory.getLogger(EngineRun.class);
 
     /** How long a stop waits for the current batch before it aborts the transaction. */
-    private static final Duration BATCH_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration BATCH_STOP_TIMEOUT = Duration.ofSeconds(2);
 
     /** Interval of status updates to the server, unless {@code wal_sender_timeout} requires a shorter one. */
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(10);
 
     private final TailraceConfig config;
-    private final Source source;
-    private final Preflight preflight;
-    private final SlotWatch watch;
-    private final Progress progress;
+    private final SourceDatabase source;
+    private final PreflightCheck preflight;
+    private final SlotMonitor slotMonitor;
+    private final CaptureProgress progress;
     private final EngineMetrics metrics;
-    private final StartSteps steps;
-    private final BatchWatcher watcher;
+    private final StartupTimer startupTimer;
+    private final BatchListener listener;
     private final CompletableFuture<String> ended = new CompletableFuture<>();
 
     private @Nullable RawProducer producer;
 
     private @Nullable BatchPublisher publisher;
-    private volatile @Nullable LogStream stream;
+    private volatile @Nullable WalStream stream;
 
     EngineRun(
             TailraceConfig config,
-            Source source,
-            SlotWatch watch,
-            Progress progress,
+            SourceDatabase source,
+            SlotMonitor slotMonitor,
+            CaptureProgress progress,
             EngineMetrics metrics,
-            BatchWatcher watcher) {
+            BatchListener listener) {
         this.config = config;
         this.source = source;
-        this.preflight = Preflight.of(config);
-        this.watch = watch;
+        this.preflight = PreflightCheck.of(config);
+        this.slotMonitor = slotMonitor;
         this.progress = progress;
         this.metrics = metrics;
-        this.steps = new StartSteps(metrics);
-        this.watcher = watcher;
+        this.startupTimer = new StartupTimer(metrics);
+        this.listener = listener;
     }
 
     /** Thrown when the start fails for a temporary reason and should be retried. */
-    static final class NotNow extends RuntimeException {
+    static final class RetriableStartException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        NotNow(String reason) {
+        RetriableStartException(String reason) {
             super(reason);
         }
     }
@@ -103,50 +103,52 @@ final class EngineRun {
      * Executes the startup steps and returns once Debezium is started.
      *
      * @throws StartRefused if streaming would lose or duplicate rows
-     * @throws NotNow if the start should be retried
+     * @throws RetriableStartException if the start should be retried
      */
-    void start(Lease lease) throws SQLException {
+    void start(SlotLease lease) throws SQLException {
         // Ownership is checked first: a refused engine must not create topics.
-        judge(withoutPosition(source.facts()));
-        steps.done(Step.PREFLIGHT);
+        requireNoProblems(problemsBeforePosition(source.readState()));
+        startupTimer.complete(StartupStep.PREFLIGHT);
         EngineTopics topics = new EngineTopics(config);
-        EngineTopics.Ids ids = topics.ensure(config.topics().autoCreate());
-        steps.done(Step.TOPICS);
+        EngineTopics.TopicIds ids = topics.ensure(config.topics().autoCreate());
+        startupTimer.complete(StartupStep.TOPICS);
         // A process that was paused until now may have lost the lease. It could not duplicate rows, but it would
         // terminate its successor's stream and fence its producer.
-        lease.confirm();
+        lease.verifyHeld();
         if (!source.freeSlot()) {
-            throw new NotNow("slot " + config.slot() + " is still in use by a backend that could not be terminated");
+            throw new RetriableStartException(
+                    "slot " + config.slot() + " is still in use by a backend that could not be terminated");
         }
-        steps.done(Step.SLOT);
-        RawProducer raw = topics.producer();
-        producer = raw;
-        raw.begin();
-        steps.done(Step.FENCE);
-        Optional<Position> last = topics.lastPosition(ids);
-        steps.done(Step.POSITION);
+        startupTimer.complete(StartupStep.SLOT);
+        RawProducer rawProducer = topics.createProducer();
+        producer = rawProducer;
+        rawProducer.initTransactions();
+        startupTimer.complete(StartupStep.FENCE);
+        Optional<WalPosition> last = topics.lastPosition(ids);
+        startupTimer.complete(StartupStep.POSITION);
         // Read again: the previous holder could advance slot and position until it was terminated and fenced.
-        SourceFacts facts = source.facts(last);
-        Position from = decide(preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), raw)
-                .dated(progress.databaseNowMicros() / 1_000);
+        SourceState facts = source.readState(last);
+        WalPosition from = resolveStartPosition(
+                        preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), rawProducer)
+                .withDefaultTimes(progress.databaseNowMicros() / 1_000);
         source.markStarted();
         source.storeRecordLimit(
-                RawProducer.largestRecord(config.kafka(), config.topics().maxMessageBytes()));
-        steps.done(Step.JUDGE);
+                RawProducer.maxRecordBytes(config.kafka(), config.topics().maxMessageBytes()));
+        startupTimer.complete(StartupStep.JUDGE);
         // The server does not report skipped rows. The next run's preflight check evaluates the change.
-        watch.onPublicationChange(
-                from.ties().publicationVersion(),
+        slotMonitor.onPublicationChange(
+                from.resourceIds().publicationVersion(),
                 () -> ended.complete("the publication was altered and is checked again"));
-        stream(raw, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
+        startStream(rawProducer, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
-        source.heartbeat();
-        LOG.info("Streaming: slot={} position={} found={}", config.slot(), from.text(), last.isPresent());
+        source.writeHeartbeat();
+        LOG.info("Streaming: slot={} position={} found={}", config.slot(), from.toJson(), last.isPresent());
     }
 
     /** Records the end of the startup, when the first row or heartbeat has been processed. */
-    void arrived() {
-        steps.done(Step.STREAM);
-        LOG.info("Engine startup completed: slot={} {}", config.slot(), steps.text());
+    void completeStartup() {
+        startupTimer.complete(StartupStep.STREAM);
+        LOG.info("Engine startup completed: slot={} {}", config.slot(), startupTimer.text());
     }
 
     /** Completes with the reason for ending the run. The caller may complete it too. */
@@ -159,11 +161,11 @@ final class EngineRun {
      *
      * @return whether the slot has been released
      */
-    boolean stop(Duration patience) throws InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
+    boolean stop(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         boolean stopped = true;
         try {
-            if (publisher != null && !publisher.stop(shorter(BATCH_PATIENCE, patience.dividedBy(2)))) {
+            if (publisher != null && !publisher.stop(min(BATCH_STOP_TIMEOUT, timeout.dividedBy(2)))) {
                 LOG.info(
                         "The current batch did not finish in time for the stop; its transaction is aborted: slot={}",
                         config.slot());
@@ -187,79 +189,82 @@ final class EngineRun {
      * The problems to report before the position is read. If a position exists, gaps are deferred so that they can be
      * stored with it.
      */
-    private List<Problem> withoutPosition(SourceFacts facts) {
+    private List<Problem> problemsBeforePosition(SourceState facts) {
         boolean started = facts.owner().map(Owner::started).orElse(false);
         return preflight.problems(facts).stream()
-                .filter(problem -> !started || problem.gap() == Gap.NONE)
+                .filter(problem -> !started || problem.gap() == GapKind.NONE)
                 .toList();
     }
 
-    private Position decide(Assessment found, RawProducer raw) throws SQLException {
+    private WalPosition resolveStartPosition(PreflightResult result, RawProducer rawProducer) throws SQLException {
         // Gaps are stored because they become invisible once the WAL has grown or the publication is repaired.
-        Optional<String> logGap = found.gap(Gap.LOG);
+        Optional<String> logGap = result.gap(GapKind.LOG);
         if (logGap.isPresent()) {
             source.storeRefusal(logGap.get());
         }
         // Only if the server matches the position: another server's publication is irrelevant to it.
-        found.last()
-                .filter(last ->
-                        found.next().isPresent() && last.ties().refusal().isEmpty())
-                .flatMap(last ->
-                        found.gap(Gap.PUBLICATION).map(last.ties()::refused).map(last::tiedTo))
-                .ifPresent(raw::commit);
-        judge(found.problems());
-        Position from = found.next().orElseThrow();
+        result.lastPosition()
+                .filter(last -> result.resumePosition().isPresent()
+                        && last.resourceIds().refusal().isEmpty())
+                .flatMap(last -> result.gap(GapKind.PUBLICATION)
+                        .map(last.resourceIds()::withRefusal)
+                        .map(last::withResourceIds))
+                .ifPresent(rawProducer::commit);
+        requireNoProblems(result.problems());
+        WalPosition from = result.resumePosition().orElseThrow();
         // Committed before the first row. From now on a missing position counts as lost, and this version of the
         // publication is the baseline for detecting changes.
-        if (found.last().filter(last -> last.ties().equals(from.ties())).isEmpty()) {
-            raw.commit(from);
+        if (result.lastPosition()
+                .filter(last -> last.resourceIds().equals(from.resourceIds()))
+                .isEmpty()) {
+            rawProducer.commit(from);
         }
         return from;
     }
 
-    private void stream(RawProducer raw, Position from, Duration walSenderTimeout) {
+    private void startStream(RawProducer rawProducer, WalPosition from, Duration walSenderTimeout) {
 
-        BatchPublisher batches = new BatchPublisher(
-                new ChangeMapper(RawSettings.of(config, from.epoch())),
+        BatchPublisher batchPublisher = new BatchPublisher(
+                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch())),
                 new ResumeCursor(from),
-                raw,
+                rawProducer,
                 progress,
-                metrics::batch,
-                watcher,
+                metrics::recordBatch,
+                listener,
                 System::nanoTime);
-        publisher = batches;
+        publisher = batchPublisher;
         Properties settings = DebeziumSettings.of(
                 config.source(),
                 config.engine(),
                 config.slot(),
                 config.publication(),
-                CommittedOffsets.class.getName(),
+                CommittedOffsetStore.class.getName(),
                 source.heartbeatQuery());
 
         // While the queue is full, only these status updates keep the connection alive.
         settings.setProperty(
                 "status.update.interval.ms",
                 Long.toString(
-                        shorter(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
-        progress.runBegins();
-        LogStream log = new LogStream(batches::committed, settings, batches);
-        stream = log;
-        var unused = log.ended().thenAccept(cause -> ended.complete(Causes.describe(cause)));
-        log.start();
+                        min(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
+        progress.onRunStart();
+        WalStream walStream = new WalStream(batchPublisher::committed, settings, batchPublisher);
+        stream = walStream;
+        var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
+        walStream.start();
     }
 
-    private static void judge(List<Problem> problems) {
+    private static void requireNoProblems(List<Problem> problems) {
         if (problems.isEmpty()) {
             return;
         }
         List<String> refusals = problems.stream()
-                .filter(problem -> !problem.passing())
+                .filter(problem -> !problem.retriable())
                 .map(Problem::text)
                 .toList();
         if (!refusals.isEmpty()) {
             throw new StartRefused(refusals);
         }
-        throw new NotNow(problems.stream().map(Problem::text).collect(Collectors.joining("; ")));
+        throw new RetriableStartException(problems.stream().map(Problem::text).collect(Collectors.joining("; ")));
     }
 
     private void closeProducer() {
@@ -268,7 +273,7 @@ final class EngineRun {
         }
     }
 
-    private static Duration shorter(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 }

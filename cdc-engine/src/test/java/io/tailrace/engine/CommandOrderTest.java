@@ -3,7 +3,7 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Clock;
@@ -20,7 +20,7 @@ class CommandOrderTest {
                 ('e', 'k', DEFAULT), ('b', 'k', now() - interval '2 minutes')""";
 
     /** A command with a delay of zero, followed by one with the default run_at. */
-    private static final String FOR_NOW = """
+    private static final String INSERT_DUE_NOW = """
             INSERT INTO tailrace.internal_command (command_name, ordering_key, run_at, created_at) VALUES
                 ('f', 'k', now() + interval '5 ms', now() + interval '6 ms'), ('g', 'k', now(), now() + interval '7 ms')""";
 
@@ -30,18 +30,19 @@ class CommandOrderTest {
         String topic = stack.namespace() + ".raw.commands";
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute(INSERT);
-            stack.reader().awaitCount(5, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+            stack.reader().awaitCount(5, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
         }
         TailraceConfig config = EngineFixture.config(
                 stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
-        stack.execute(EngineFixture.dropSlot(config.slot()), INSERT);
-        stack.execute(FOR_NOW);
+        stack.execute(EngineFixture.dropSlotSql(config.slot()), INSERT);
+        stack.execute(INSERT_DUE_NOW);
         new EngineOperations(config)
                 .recover(
-                        new Order(Order.Way.FROM_TABLE, false, Optional.empty(), "test", ""),
+                        new RecoveryRequest(
+                                RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "test", ""),
                         Clock.systemUTC(),
                         line -> {});
-        stack.reader().awaitCount(12, EngineFixture.PATIENCE, topic);
+        stack.reader().awaitCount(12, EngineFixture.TIMEOUT, topic);
 
         assertThat(stack.reader().read(topic))
                 .extracting(record -> EngineFixture.header(record, "ce_type"))

@@ -21,7 +21,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.engine.publish.BatchWatcher;
+import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -41,7 +41,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 /** Runs an in-process engine against the shared test servers. The test must close it. */
 final class EngineFixture implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     static final int MAX_BATCH_SIZE = 4096;
 
@@ -49,7 +49,7 @@ final class EngineFixture implements AutoCloseable {
     final Namespace namespace;
     final Topics topics;
     final MeterRegistry registry = new SimpleMeterRegistry();
-    final AtomicInteger halts = new AtomicInteger();
+    final AtomicInteger haltCount = new AtomicInteger();
     final CdcEngine engine;
 
     EngineFixture(Stack stack) {
@@ -68,15 +68,15 @@ final class EngineFixture implements AutoCloseable {
     }
 
     EngineFixture(Stack stack, TailraceConfig config, Clock clock) {
-        this(stack, config, clock, EngineState.SHORTEST_SILENCE);
+        this(stack, config, clock, EngineState.MIN_STALL_TIMEOUT);
     }
 
-    EngineFixture(Stack stack, TailraceConfig config, Clock clock, Duration shortestSilence) {
+    EngineFixture(Stack stack, TailraceConfig config, Clock clock, Duration minStallTimeout) {
         this.stack = stack;
         this.namespace = config.namespace();
         this.topics = config.topicNames();
         this.engine =
-                new CdcEngine(config, registry, clock, halts::incrementAndGet, BatchWatcher.NOBODY, shortestSilence);
+                new CdcEngine(config, registry, clock, haltCount::incrementAndGet, BatchListener.NONE, minStallTimeout);
     }
 
     /** Creates tables, publication, slot and source row, like {@code tailrace db migrate}. */
@@ -164,7 +164,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     /** Returns SQL that drops a slot once it is inactive. The server may notice a disconnect with a delay. */
-    static String dropSlot(String slot) {
+    static String dropSlotSql(String slot) {
         return """
                 DO $$ BEGIN
                   FOR i IN 1..600 LOOP
@@ -180,20 +180,20 @@ final class EngineFixture implements AutoCloseable {
     }
 
     void awaitState(Health.State state) {
-        await().atMost(PATIENCE).until(() -> engine.health().state() == state);
+        await().atMost(TIMEOUT).until(() -> engine.health().state() == state);
     }
 
     /** Waits for the record with the given row id. */
-    ConsumerRecord<byte[], byte[]> record(String topic, String id) {
+    ConsumerRecord<byte[], byte[]> awaitRecord(String topic, String id) {
         return stack
                 .reader()
                 .await(
                         "the record of row " + id,
-                        records -> records.stream().anyMatch(one -> id.equals(header(one, "ce_id"))),
-                        PATIENCE,
+                        records -> records.stream().anyMatch(candidate -> id.equals(header(candidate, "ce_id"))),
+                        TIMEOUT,
                         topic)
                 .stream()
-                .filter(one -> id.equals(header(one, "ce_id")))
+                .filter(candidate -> id.equals(header(candidate, "ce_id")))
                 .findFirst()
                 .orElseThrow();
     }

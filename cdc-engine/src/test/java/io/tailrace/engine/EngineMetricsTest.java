@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
-import io.tailrace.engine.log.LogPoint;
 import io.tailrace.engine.publish.BatchPublisher;
-import io.tailrace.engine.publish.Progress;
-import io.tailrace.engine.source.SlotFigures;
+import io.tailrace.engine.publish.CaptureProgress;
+import io.tailrace.engine.source.SlotStats;
+import io.tailrace.engine.wal.WalLocation;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,17 +25,17 @@ class EngineMetricsTest {
     @Test
     void correctsAgesForClockSkew() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        Progress progress = new Progress(
+        CaptureProgress progress = new CaptureProgress(
                 Clock.fixed(NOW, ZoneOffset.UTC),
-                () -> Optional.of(new SlotFigures(
+                () -> Optional.of(new SlotStats(
                         0, 0, 0, Optional.empty(), "reserved", true, true, Optional.empty(), Duration.ofHours(-1))));
         long written = ChronoUnit.MICROS.between(Instant.EPOCH, NOW.minus(Duration.ofHours(1))) - 2_000_000;
 
-        BatchPublisher.Batch batch =
-                new BatchPublisher.Batch(1, 0, 0, Duration.ZERO, List.of(new LogPoint(0, 1, 0, written)));
-        progress.active(true);
-        progress.committed(batch, 0, written);
-        new EngineMetrics(registry, "slot", progress, () -> new Health(Health.State.NEW, "")).batch(batch);
+        BatchPublisher.BatchStats batch =
+                new BatchPublisher.BatchStats(1, 0, 0, Duration.ZERO, List.of(new WalLocation(0, 1, 0, written)));
+        progress.setActive(true);
+        progress.onCommit(batch, 0, written);
+        new EngineMetrics(registry, "slot", progress, () -> new Health(Health.State.NEW, "")).recordBatch(batch);
 
         assertThat(registry.get("tailrace.engine.commit.to.raw").timer().totalTime(TimeUnit.SECONDS))
                 .isEqualTo(2);

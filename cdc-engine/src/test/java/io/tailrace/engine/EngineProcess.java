@@ -49,12 +49,12 @@ public final class EngineProcess {
                 new SimpleMeterRegistry(),
                 Clock.systemUTC());
         engine.start();
-        Health.State said = Health.State.NEW;
+        Health.State printed = Health.State.NEW;
         while (true) {
-            Health.State now = engine.health().state();
-            if (now != said) {
-                System.out.println("engine is " + now);
-                said = now;
+            Health.State current = engine.health().state();
+            if (current != printed) {
+                System.out.println("engine is " + current);
+                printed = current;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
         }

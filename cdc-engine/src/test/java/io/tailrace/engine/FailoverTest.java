@@ -59,22 +59,22 @@ class FailoverTest {
                         "ALTER SYSTEM SET synchronized_standby_slots = 'standby_one'");
             }
             primary.createDatabase(DATABASE);
-            try (EmbeddedPostgres standby = standby(primary, directory.resolve("standby"));
+            try (EmbeddedPostgres standby = startStandby(primary, directory.resolve("standby"));
                     EngineFixture fixture = new EngineFixture(
                             stack,
                             EngineFixture.config(
                                     stack.namespace(), DATABASE, proxy.port(), stack.bootstrapServers()))) {
                 migrate(primary, stack);
                 fixture.started().awaitState(Health.State.READY);
-                AtomicBoolean enough = new AtomicBoolean();
+                AtomicBoolean stopWriting = new AtomicBoolean();
                 CompletableFuture<Void> writer =
-                        CompletableFuture.runAsync(() -> writeUntil(enough, primary.jdbcUrl(DATABASE)));
-                awaitKept(standby);
-                stack.reader().awaitCount(100, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+                        CompletableFuture.runAsync(() -> writeUntil(stopWriting, primary.jdbcUrl(DATABASE)));
+                awaitSlotSynced(standby);
+                stack.reader().awaitCount(100, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
 
                 // Crash during the writes. Rows that did not reach the standby are lost, and were not published either.
                 primary.stopImmediate();
-                enough.set(true);
+                stopWriting.set(true);
                 writer.join();
                 fixture.awaitState(Health.State.WAITING);
                 try (Connection connection = DriverManager.getConnection(standby.jdbcUrl())) {
@@ -92,7 +92,7 @@ class FailoverTest {
                             .await(
                                     "every row",
                                     records -> records.size() >= committed.size(),
-                                    EngineFixture.PATIENCE,
+                                    EngineFixture.TIMEOUT,
                                     fixture.topics.rawEvents())
                             .stream()
                             .map(record -> EngineFixture.header(record, "ce_id"))
@@ -123,7 +123,7 @@ class FailoverTest {
     }
 
     /** Starts a streaming standby from a cold copy of the primary. */
-    private static EmbeddedPostgres standby(EmbeddedPostgres primary, Path data) throws IOException {
+    private static EmbeddedPostgres startStandby(EmbeddedPostgres primary, Path data) throws IOException {
         primary.stop();
         copy(primary.dataDirectory(), data);
         Files.createFile(data.resolve("standby.signal"));
@@ -139,20 +139,20 @@ class FailoverTest {
     }
 
     private static void copy(Path from, Path to) throws IOException {
-        List<Path> all;
+        List<Path> paths;
         try (Stream<Path> walked = Files.walk(from)) {
-            all = walked.toList();
+            paths = walked.toList();
         }
-        for (Path one : all) {
-            Files.copy(one, to.resolve(from.relativize(one).toString()));
+        for (Path path : paths) {
+            Files.copy(path, to.resolve(from.relativize(path).toString()));
         }
         Files.setPosixFilePermissions(to, PosixFilePermissions.fromString("rwx------"));
     }
 
-    private static void awaitKept(EmbeddedPostgres standby) throws SQLException {
+    private static void awaitSlotSynced(EmbeddedPostgres standby) throws SQLException {
         try (Connection connection = DriverManager.getConnection(standby.jdbcUrl())) {
             await().alias("the slot is synchronized to the standby")
-                    .atMost(EngineFixture.PATIENCE.multipliedBy(2))
+                    .atMost(EngineFixture.TIMEOUT.multipliedBy(2))
                     .until(() -> EngineFixture.query(
                                     connection,
                                     "SELECT coalesce(bool_and(synced AND NOT temporary), false)"
@@ -161,14 +161,14 @@ class FailoverTest {
         }
     }
 
-    private static void writeUntil(AtomicBoolean enough, String url) {
+    private static void writeUntil(AtomicBoolean stopWriting, String url) {
         try (Connection connection = DriverManager.getConnection(url)) {
-            while (!enough.get()) {
+            while (!stopWriting.get()) {
                 execute(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b'), ('c.d')");
                 // Throttled, because the standby may be slow and every row must be verified.
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
             }
-        } catch (SQLException gone) {
+        } catch (SQLException expected) {
             // Expected when the primary crashes.
         }
     }

@@ -9,10 +9,10 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
-import io.tailrace.engine.recover.Order;
-import io.tailrace.engine.recover.Order.Way;
-import io.tailrace.engine.recover.Report;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.recovery.RecoveryReport;
+import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
+import io.tailrace.engine.source.WalPosition;
 import io.tailrace.schema.CapturedColumns;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -36,48 +36,49 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class GapTest {
 
-    private static final String DATED =
+    private static final String INSERT_DATED =
             "INSERT INTO tailrace.outbox (event_name, ordering_key, occurred_at) VALUES ('%s', 'k', '%s')";
 
     @Test
     void backdatedEventsAreRecoveredInInsertOrder(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
+        TailraceConfig config = setUpExpiredRecord(stack);
         stack.execute(
-                EngineFixture.dropSlot(config.slot()),
-                DATED.formatted("a.first", "2001-01-01"),
-                DATED.formatted("a.second", "2000-01-01"),
-                DATED.formatted("a.third", "now"));
+                EngineFixture.dropSlotSql(config.slot()),
+                INSERT_DATED.formatted("a.first", "2001-01-01"),
+                INSERT_DATED.formatted("a.second", "2000-01-01"),
+                INSERT_DATED.formatted("a.third", "now"));
 
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(3);
-        assertThat(names(stack, 3)).containsExactly("a.first", "a.second", "a.third");
+        assertThat(recover(config, RecoveryMode.FROM_TABLE).publishedEvents()).isEqualTo(3);
+        assertThat(awaitEventNames(stack, 3)).containsExactly("a.first", "a.second", "a.third");
     }
 
     /** The position's record is new, and the last transaction that the engine read is five days old. */
     @Test
     void recoversBacklogOfLaggingEngine(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
+        TailraceConfig config = setUpExpiredRecord(stack);
         rewritePosition(config, last -> {
-            assertThat(last.past().readUpToMs()).isPositive();
-            return last.readUpTo(last.past().readUpToMs() - Duration.ofDays(5).toMillis());
+            assertThat(last.history().readUpToMs()).isPositive();
+            return last.withReadUpTo(
+                    last.history().readUpToMs() - Duration.ofDays(5).toMillis());
         });
         stack.execute(
-                EngineFixture.dropSlot(config.slot()),
-                DATED.formatted("a.unread", "now"),
+                EngineFixture.dropSlotSql(config.slot()),
+                INSERT_DATED.formatted("a.unread", "now"),
                 "UPDATE tailrace.outbox SET occurred_at = now() - interval '4 days' WHERE event_name = 'a.unread'");
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
+        assertThat(recover(config, RecoveryMode.FROM_TABLE).publishedEvents()).isEqualTo(1);
     }
 
     @Test
     void refusesPublicationThatWasAlteredAndReverted(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
+        TailraceConfig config = setUpExpiredRecord(stack);
         String alter = "ALTER PUBLICATION " + config.publication();
         stack.execute(
                 alter + " DROP TABLE tailrace.outbox",
-                DATED.formatted("a.skipped", "now"),
+                INSERT_DATED.formatted("a.skipped", "now"),
                 "ALTER TABLE tailrace.outbox ALTER COLUMN user_id TYPE varchar(900)",
                 alter + " ADD TABLE tailrace.outbox");
         RefusalTest.assertRefused(stack, config, "was altered since the last position", "recover --from-table");
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
+        assertThat(recover(config, RecoveryMode.FROM_TABLE).publishedEvents()).isEqualTo(1);
         EngineOperations operations = new EngineOperations(config);
         for (List<String> gap : List.of(
                 List.of(
@@ -90,7 +91,7 @@ class GapTest {
                                 + " ADD TABLE tailrace.outbox"))) {
             stack.execute(gap.toArray(String[]::new));
             assertThat(operations.refusals()).singleElement().asString().contains("was altered", "--accept-gap");
-            recover(config, Way.ACCEPT_GAP);
+            recover(config, RecoveryMode.ACCEPT_GAP);
         }
         assertThat(operations.refusals()).isEmpty();
     }
@@ -98,7 +99,7 @@ class GapTest {
     @Tag("ci")
     @Test
     void partitioningDoesNotHideAnEarlierGap(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
+        TailraceConfig config = setUpExpiredRecord(stack);
         String alter = "ALTER PUBLICATION " + config.publication();
         String add = " ADD TABLE tailrace.outbox (" + String.join(", ", CapturedColumns.OUTBOX) + ")";
         stack.execute(alter + " DROP TABLE tailrace.outbox", alter + add);
@@ -115,40 +116,40 @@ class GapTest {
     @Tag("ci")
     @Test
     void recoversEventThatSharesIdWithExpiredRecord(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
-        String twin =
+        TailraceConfig config = setUpExpiredRecord(stack);
+        String insertSameId =
                 "INSERT INTO tailrace.outbox (id, event_name, ordering_key, occurred_at) SELECT id, '%s', 'k', %s FROM tailrace.outbox WHERE event_name = 'a.published'";
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
-            stack.execute(twin.formatted("a.captured", "now()"));
-            names(stack, 1);
+            stack.execute(insertSameId.formatted("a.captured", "now()"));
+            awaitEventNames(stack, 1);
         }
-        RefusalTest.awaitNobody(stack);
+        RefusalTest.awaitNoSessions(stack);
         stack.execute(
-                EngineFixture.dropSlot(config.slot()),
-                twin.formatted("a.missed", "occurred_at"),
+                EngineFixture.dropSlotSql(config.slot()),
+                insertSameId.formatted("a.missed", "occurred_at"),
                 "UPDATE tailrace.outbox SET payload = '1' WHERE event_name = 'a.captured'");
 
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isEqualTo(1);
-        assertThat(recover(config, Way.FROM_TABLE).publishedEvents()).isZero();
-        assertThat(names(stack, 2)).containsExactly("a.captured", "a.missed");
+        assertThat(recover(config, RecoveryMode.FROM_TABLE).publishedEvents()).isEqualTo(1);
+        assertThat(recover(config, RecoveryMode.FROM_TABLE).publishedEvents()).isZero();
+        assertThat(awaitEventNames(stack, 2)).containsExactly("a.captured", "a.missed");
     }
 
     @Tag("ci")
     @Test
     void recoversTransactionOpenForDays(Stack stack) throws Exception {
-        TailraceConfig config = withAnExpiredRecord(stack);
+        TailraceConfig config = setUpExpiredRecord(stack);
         Duration days = Duration.ofDays(3);
         try (Connection open = stack.connect()) {
             open.setAutoCommit(false);
-            EngineFixture.query(open, DATED.formatted("a.late", "now") + " RETURNING id");
-            rewritePosition(config, last -> last.readUpTo(last.past().readUpToMs() + days.toMillis()));
-            stack.execute(EngineFixture.dropSlot(config.slot()));
+            EngineFixture.query(open, INSERT_DATED.formatted("a.late", "now") + " RETURNING id");
+            rewritePosition(config, last -> last.withReadUpTo(last.history().readUpToMs() + days.toMillis()));
+            stack.execute(EngineFixture.dropSlotSql(config.slot()));
             open.commit();
         }
 
-        Report report = new EngineOperations(config)
+        RecoveryReport report = new EngineOperations(config)
                 .recover(
-                        new Order(Way.FROM_TABLE, false, Optional.empty(), "operator", ""),
+                        new RecoveryRequest(RecoveryMode.FROM_TABLE, false, Optional.empty(), "operator", ""),
                         Clock.offset(Clock.systemUTC(), days),
                         line -> {});
 
@@ -166,11 +167,11 @@ class GapTest {
             fixture.awaitState(Health.State.FAILED);
         }
         stack.execute("SELECT tailrace.emit('a.meanwhile')");
-        assertThatThrownBy(() -> recover(config, Way.FROM_TABLE)).hasMessageContaining("--accept-gap");
-        recover(config, Way.ACCEPT_GAP);
+        assertThatThrownBy(() -> recover(config, RecoveryMode.FROM_TABLE)).hasMessageContaining("--accept-gap");
+        recover(config, RecoveryMode.ACCEPT_GAP);
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
             fixture.awaitState(Health.State.READY);
-            assertThat(names(stack, 1)).containsExactly("a.meanwhile");
+            assertThat(awaitEventNames(stack, 1)).containsExactly("a.meanwhile");
         }
     }
 
@@ -181,48 +182,52 @@ class GapTest {
         EngineTopics topics = new EngineTopics(EngineFixture.config(stack));
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             fixture.awaitState(Health.State.READY);
-            EngineTopics.Ids ids = topics.ids();
-            long first = topics.lastPosition(ids).orElseThrow().past().readUpToMs();
-            await().atMost(EngineFixture.PATIENCE)
-                    .until(() -> topics.lastPosition(ids).orElseThrow().past().openSinceMs() > first);
+            EngineTopics.TopicIds ids = topics.ids();
+            long first = topics.lastPosition(ids).orElseThrow().history().readUpToMs();
+            await().atMost(EngineFixture.TIMEOUT)
+                    .until(() ->
+                            topics.lastPosition(ids).orElseThrow().history().openSinceMs() > first);
         }
     }
 
     /** One event was published a month ago and updated just now, as scrubbing does. Retention has deleted its record. */
-    private static TailraceConfig withAnExpiredRecord(Stack stack) throws Exception {
+    private static TailraceConfig setUpExpiredRecord(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Admin admin = stack.admin()) {
-            stack.execute(DATED.formatted("a.published", "now"));
+            stack.execute(INSERT_DATED.formatted("a.published", "now"));
             String topic = fixture.topics.rawEvents();
             int partition = stack.reader()
-                    .awaitCount(1, EngineFixture.PATIENCE, topic)
+                    .awaitCount(1, EngineFixture.TIMEOUT, topic)
                     .get(0)
                     .partition();
             admin.deleteRecords(Map.of(new TopicPartition(topic, partition), RecordsToDelete.beforeOffset(-1)))
                     .all()
                     .get();
         }
-        RefusalTest.awaitNobody(stack);
+        RefusalTest.awaitNoSessions(stack);
         stack.execute("UPDATE tailrace.outbox SET occurred_at = now() - interval '30 days'");
         return EngineFixture.config(stack);
     }
 
-    static void rewritePosition(TailraceConfig config, UnaryOperator<Position> change) {
+    static void rewritePosition(TailraceConfig config, UnaryOperator<WalPosition> change) {
         EngineTopics topics = new EngineTopics(config);
-        try (RawProducer producer = topics.producer()) {
-            producer.begin();
+        try (RawProducer producer = topics.createProducer()) {
+            producer.initTransactions();
             producer.commit(change.apply(topics.lastPosition(topics.ids()).orElseThrow()));
         }
     }
 
-    static Report recover(TailraceConfig config, Way way) throws SQLException {
+    static RecoveryReport recover(TailraceConfig config, RecoveryMode mode) throws SQLException {
         return new EngineOperations(config)
-                .recover(new Order(way, false, Optional.empty(), "operator", ""), Clock.systemUTC(), line -> {});
+                .recover(
+                        new RecoveryRequest(mode, false, Optional.empty(), "operator", ""),
+                        Clock.systemUTC(),
+                        line -> {});
     }
 
-    private static List<String> names(Stack stack, int count) {
-        return stack.reader().awaitCount(count, EngineFixture.PATIENCE, stack.namespace() + ".raw.events").stream()
+    private static List<String> awaitEventNames(Stack stack, int count) {
+        return stack.reader().awaitCount(count, EngineFixture.TIMEOUT, stack.namespace() + ".raw.events").stream()
                 .map(record -> EngineFixture.header(record, "ce_type"))
                 .toList();
     }

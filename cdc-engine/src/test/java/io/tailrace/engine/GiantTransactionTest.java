@@ -28,13 +28,13 @@ class GiantTransactionTest {
 
     @Test
     void capturesMultiBatchTransactionOnceDespiteKill(Stack stack) throws Exception {
-        captured(stack, 30_000, 500, "128m", Duration.ofSeconds(120));
+        assertCapturedOnce(stack, 30_000, 500, "128m", Duration.ofSeconds(120));
     }
 
     @Tag("long")
     @Test
     void capturesHalfMillionRowTransactionIn512MbHeap(Stack stack) throws Exception {
-        captured(stack, 500_000, EngineFixture.MAX_BATCH_SIZE, "512m", Duration.ofSeconds(600));
+        assertCapturedOnce(stack, 500_000, EngineFixture.MAX_BATCH_SIZE, "512m", Duration.ofSeconds(600));
     }
 
     /** A second stream could not start while the server decodes a large transaction for the first. */
@@ -70,7 +70,7 @@ class GiantTransactionTest {
             // commit.
             try (EngineFixture first = new EngineFixture(stack).started()) {
                 stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('before.it')");
-                stack.reader().awaitCount(1, EngineFixture.PATIENCE, first.topics.rawEvents());
+                stack.reader().awaitCount(1, EngineFixture.TIMEOUT, first.topics.rawEvents());
             }
             job.commit();
         }
@@ -86,53 +86,54 @@ class GiantTransactionTest {
         }
     }
 
-    private static void captured(Stack stack, int rows, int maxBatchSize, String heap, Duration patience)
+    private static void assertCapturedOnce(Stack stack, int rows, int maxBatchSize, String heap, Duration timeout)
             throws Exception {
         EngineFixture.migrate(stack);
-        Tally tally = new Tally();
+        RecordStats stats = new RecordStats();
         try (ChildJvm first = EngineProcess.start(stack, heap, maxBatchSize)) {
-            first.awaitLine(EngineProcess.READY, patience);
+            first.awaitLine(EngineProcess.READY, timeout);
             stack.execute("INSERT INTO tailrace.outbox (event_name, ordering_key, headers, payload)"
                     + " SELECT 'giant.row', 'k' || n %% %d, json_build_object('n', n::text), to_json(repeat('x', 400))"
                             .formatted(KEYS)
                     + " FROM generate_series(0, " + (rows - 1) + ") n");
-            long began = System.nanoTime();
-            try (Witness witness = new Witness(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
-                witness.readUntil(tally::add, () -> tally.read > 0, patience);
+            long startNanos = System.nanoTime();
+            try (StreamingTopicReader reader =
+                    new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
+                reader.readUntil(stats::add, () -> stats.read > 0, timeout);
                 first.kill();
-                witness.readToEnd(tally::add);
-                int atTheKill = tally.read;
-                assertThat(atTheKill).as("killed in the middle").isBetween(1, rows - 1);
+                reader.readToEnd(stats::add);
+                int readAtKill = stats.read;
+                assertThat(readAtKill).as("killed in the middle").isBetween(1, rows - 1);
                 try (ChildJvm second = EngineProcess.start(stack, heap, maxBatchSize)) {
-                    witness.readUntil(tally::add, () -> tally.seen.cardinality() == rows, patience);
+                    reader.readUntil(stats::add, () -> stats.seen.cardinality() == rows, timeout);
                     // Any duplicates would arrive before this row.
                     stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('the.end')");
-                    witness.readUntil(tally::add, () -> tally.ended, patience);
+                    reader.readUntil(stats::add, () -> stats.ended, timeout);
                     assertThat(second.output()).noneMatch(line -> line.contains("OutOfMemory"));
                 }
                 System.out.printf(
                         "%d rows of one transaction, killed at %d: %d ms%n",
                         rows,
-                        atTheKill,
-                        Duration.ofNanos(System.nanoTime() - began).toMillis());
+                        readAtKill,
+                        Duration.ofNanos(System.nanoTime() - startNanos).toMillis());
             }
         }
-        assertThat(tally.seen.cardinality()).isEqualTo(rows);
-        assertThat(tally.read).as("records including duplicates").isEqualTo(rows);
-        assertThat(tally.disorder).as("out of order within their keys").isZero();
+        assertThat(stats.seen.cardinality()).isEqualTo(rows);
+        assertThat(stats.read).as("records including duplicates").isEqualTo(rows);
+        assertThat(stats.outOfOrder).as("out of order within their keys").isZero();
         // At least one before the kill and one after it, which may hold the whole backlog.
-        assertThat(tally.transactions()).as("Kafka transactions").isGreaterThanOrEqualTo(2);
+        assertThat(stats.transactions()).as("Kafka transactions").isGreaterThanOrEqualTo(2);
     }
 
     /** Counts records, duplicates, ordering violations and Kafka transactions. */
-    private static final class Tally {
+    private static final class RecordStats {
 
         private final BitSet seen = new BitSet();
         private final Map<String, Integer> lastOfKey = new HashMap<>();
         private final Map<Integer, Long> lastOfPartition = new HashMap<>();
         private final Map<Integer, Integer> transactions = new HashMap<>();
         private int read;
-        private int disorder;
+        private int outOfOrder;
         private boolean ended;
 
         void add(ConsumerRecord<byte[], byte[]> record) {
@@ -142,7 +143,7 @@ class GiantTransactionTest {
             }
             int n = Integer.parseInt(EngineFixture.header(record, "n"));
             Integer before = lastOfKey.put(EngineFixture.header(record, "ce_partitionkey"), n);
-            disorder += before != null && before >= n ? 1 : 0;
+            outOfOrder += before != null && before >= n ? 1 : 0;
             seen.set(n);
             read++;
             Long offset = lastOfPartition.put(record.partition(), record.offset());

@@ -42,7 +42,7 @@ class MappingTest {
                     VALUES ('%s', 'sales.order-placed', 3, 'order/17', '{"b": 1, "a": 2}', 'application/vnd.shop+json',
                         '{"x-one": "1", "x-two": "zwei \\u00e4 😀"}', 'tenant', 'user', 'r1,r2', 'corr', 'cause', '00-trace')
                     """.formatted(id));
-            ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), id);
+            ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id);
             assertThat(TopicReader.text(record.key())).isEqualTo("order/17");
             assertThat(TopicReader.text(record.value())).isEqualTo("{\"b\": 1, \"a\": 2}");
             Map<String, @Nullable String> headers = new LinkedHashMap<>();
@@ -99,7 +99,7 @@ class MappingTest {
                 written.put(insertPayload(connection, payload), payload);
             }
             for (Map.Entry<String, @Nullable String> row : written.entrySet()) {
-                ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), row.getKey());
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), row.getKey());
                 assertThat(TopicReader.text(record.value())).isEqualTo(row.getValue());
                 assertThat(TopicReader.text(record.key()))
                         .as("a row without ordering key is keyed by its id")
@@ -134,7 +134,7 @@ class MappingTest {
                     connection,
                     "INSERT INTO tailrace.outbox (id, event_name, payload_binary) VALUES (?::uuid, 'A/$1 😀', decode(?, 'hex'))",
                     HexFormat.of().formatHex(bytes));
-            ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), binary);
+            ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), binary);
             assertThat(record.value()).isEqualTo(bytes);
             assertThat(header(record, "content-type")).isEqualTo("application/octet-stream");
             assertThat(header(record, "ce_type"))
@@ -150,7 +150,8 @@ class MappingTest {
                         runAt.getValue());
             }
             for (Map.Entry<String, String> command : ids.entrySet()) {
-                ConsumerRecord<byte[], byte[]> raw = fixture.record(fixture.topics.rawCommands(), command.getKey());
+                ConsumerRecord<byte[], byte[]> raw =
+                        fixture.awaitRecord(fixture.topics.rawCommands(), command.getKey());
                 assertThat(header(raw, "tailrace-not-before")).isEqualTo(command.getValue());
                 assertThat(header(raw, "tailrace-kind")).isEqualTo("command");
                 assertThat(header(raw, "tailrace-reason")).isEqualTo("null");
@@ -184,7 +185,7 @@ class MappingTest {
                         problem);
             }
             ids.forEach((id, problem) -> {
-                ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), id);
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id);
                 assertThat(header(record, "tailrace-reason")).isEqualTo("malformed");
                 assertThat(header(record, "tailrace-error-message")).startsWith(problem.getValue());
                 assertThat(TopicReader.text(record.value())).isEqualTo("1");
@@ -203,7 +204,7 @@ class MappingTest {
             List<String> omitted = new ArrayList<>();
             // The smallest of these payloads would fit without the headers.
             for (int bytes : new int[] {MAX_BYTES - 100, MAX_BYTES - 1, MAX_BYTES, MAX_BYTES + 1, 20_000_000}) {
-                omitted.add(insertPayload(connection, ofBytes(bytes)));
+                omitted.add(insertPayload(connection, jsonOfSize(bytes)));
             }
             String largeName = insert(
                     connection,
@@ -211,7 +212,7 @@ class MappingTest {
                     HUGE);
             String after = insertPayload(connection, "2");
             for (String row : omitted) {
-                ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), row);
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), row);
                 assertThat(record.value()).isNull();
                 assertThat(TopicReader.text(record.key())).isEqualTo(row);
                 assertThat(TopicReader.headers(record))
@@ -220,14 +221,14 @@ class MappingTest {
                         .containsEntry("content-type", "application/json")
                         .containsEntry("ce_type", "a.b");
             }
-            ConsumerRecord<byte[], byte[]> bare = fixture.record(fixture.topics.rawEvents(), largeName);
-            assertThat(TopicReader.text(bare.key())).isEqualTo(largeName);
-            assertThat(header(bare, "ce_type")).hasSize(1024);
-            assertThat(TopicReader.headers(bare))
+            ConsumerRecord<byte[], byte[]> reduced = fixture.awaitRecord(fixture.topics.rawEvents(), largeName);
+            assertThat(TopicReader.text(reduced.key())).isEqualTo(largeName);
+            assertThat(header(reduced, "ce_type")).hasSize(1024);
+            assertThat(TopicReader.headers(reduced))
                     .containsEntry("tailrace-reason", "too-large")
                     .doesNotContainKey("content-type");
-            assertThat(TopicReader.text(
-                            fixture.record(fixture.topics.rawEvents(), after).value()))
+            assertThat(TopicReader.text(fixture.awaitRecord(fixture.topics.rawEvents(), after)
+                            .value()))
                     .isEqualTo("2");
             assertThat(fixture.registry
                             .get("tailrace.engine.payloads.omitted")
@@ -243,14 +244,16 @@ class MappingTest {
         try (EngineFixture fixture = new EngineFixture(stack).started();
                 Connection connection = stack.connect()) {
             ConsumerRecord<byte[], byte[]> tooLarge =
-                    fixture.record(fixture.topics.rawEvents(), insertPayload(connection, ofBytes(MAX_BYTES)));
-            Matcher said = Pattern.compile("takes (\\d+) bytes").matcher(header(tooLarge, "tailrace-error-message"));
-            assertThat(said.find()).isTrue();
-            int rest = Integer.parseInt(said.group(1)) - MAX_BYTES;
-            String fits = insertPayload(connection, ofBytes(MAX_BYTES - rest));
-            String doesNot = insertPayload(connection, ofBytes(MAX_BYTES - rest + 1));
-            assertThat(fixture.record(fixture.topics.rawEvents(), fits).value()).hasSize(MAX_BYTES - rest);
-            assertThat(fixture.record(fixture.topics.rawEvents(), doesNot).value())
+                    fixture.awaitRecord(fixture.topics.rawEvents(), insertPayload(connection, jsonOfSize(MAX_BYTES)));
+            Matcher matcher = Pattern.compile("takes (\\d+) bytes").matcher(header(tooLarge, "tailrace-error-message"));
+            assertThat(matcher.find()).isTrue();
+            int overhead = Integer.parseInt(matcher.group(1)) - MAX_BYTES;
+            String fits = insertPayload(connection, jsonOfSize(MAX_BYTES - overhead));
+            String oneByteOver = insertPayload(connection, jsonOfSize(MAX_BYTES - overhead + 1));
+            assertThat(fixture.awaitRecord(fixture.topics.rawEvents(), fits).value())
+                    .hasSize(MAX_BYTES - overhead);
+            assertThat(fixture.awaitRecord(fixture.topics.rawEvents(), oneByteOver)
+                            .value())
                     .isNull();
         }
     }
@@ -272,7 +275,7 @@ class MappingTest {
                     "BEGIN; SELECT tailrace.cancel_command('" + id + "'); ROLLBACK",
                     "SELECT tailrace.cancel_command('" + id + "')");
             List<ConsumerRecord<byte[], byte[]>> records =
-                    stack.reader().awaitCount(3, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+                    stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
             assertThat(records)
                     .extracting(record -> header(record, "tailrace-kind"))
                     .containsExactly("command", "control", "control");
@@ -291,7 +294,7 @@ class MappingTest {
         }
     }
 
-    private static String ofBytes(int bytes) {
+    private static String jsonOfSize(int bytes) {
         return '"' + "x".repeat(bytes - 2) + '"';
     }
 

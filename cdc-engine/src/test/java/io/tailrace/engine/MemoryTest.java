@@ -17,8 +17,8 @@ class MemoryTest {
         stack.execute("INSERT INTO tailrace.outbox (event_name, payload)"
                 + " SELECT 'large.row', to_json(repeat(md5(n::text), 28000)) FROM generate_series(1, 300) n");
         try (ChildJvm engine = EngineProcess.start(stack, "512m", EngineFixture.MAX_BATCH_SIZE)) {
-            engine.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
-            assertThat(Witness.awaitRows(stack.bootstrapServers(), stack.namespace() + ".raw.events", 300))
+            engine.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
+            assertThat(StreamingTopicReader.awaitRows(stack.bootstrapServers(), stack.namespace() + ".raw.events", 300))
                     .isEqualTo(300);
             assertThat(engine.isAlive()).isTrue();
             assertThat(engine.output()).noneMatch(line -> line.contains("OutOfMemory"));

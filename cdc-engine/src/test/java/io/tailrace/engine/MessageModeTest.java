@@ -47,14 +47,14 @@ class MessageModeTest {
             .origin(() -> ORIGIN)
             .build();
 
-    private static final TailraceClient NAMELESS =
+    private static final TailraceClient WITHOUT_ORIGIN =
             TailraceClient.builder().outboxMode(OutboxMode.MESSAGE).build();
 
     @Test
     void rowsAndMessagesProduceIdenticalRecords(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         List<Event> events = events();
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             for (Event event : events) {
@@ -63,30 +63,30 @@ class MessageModeTest {
             }
             Event bare = Event.of("a.b").id(UUID.randomUUID());
             TailraceClient.create().outbox().publish(connection, bare);
-            NAMELESS.outbox().publish(connection, bare);
+            WITHOUT_ORIGIN.outbox().publish(connection, bare);
             connection.commit();
             int pairs = events.size() + 1;
             List<ConsumerRecord<byte[], byte[]>> records =
-                    stack.reader().awaitCount(2 * pairs, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+                    stack.reader().awaitCount(2 * pairs, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             Map<String, List<ConsumerRecord<byte[], byte[]>>> byId = new LinkedHashMap<>();
             records.forEach(record -> byId.computeIfAbsent(header(record, "ce_id"), id -> new ArrayList<>())
                     .add(record));
             assertThat(byId).hasSize(pairs);
-            byId.forEach((id, both) -> {
-                assertThat(both).hasSize(2);
-                assertThat(all(both.get(1))).isEqualTo(all(both.get(0)));
-                assertThat(both.get(1).key()).isEqualTo(both.get(0).key());
-                assertThat(both.get(1).value()).isEqualTo(both.get(0).value());
-                assertThat(header(both.get(1), "tailrace-reason")).isEqualTo("null");
+            byId.forEach((id, pair) -> {
+                assertThat(pair).hasSize(2);
+                assertThat(allHeaders(pair.get(1))).isEqualTo(allHeaders(pair.get(0)));
+                assertThat(pair.get(1).key()).isEqualTo(pair.get(0).key());
+                assertThat(pair.get(1).value()).isEqualTo(pair.get(0).value());
+                assertThat(header(pair.get(1), "tailrace-reason")).isEqualTo("null");
             });
-            assertThat(rows(connection)).as("messages leave no rows").isEqualTo(pairs);
+            assertThat(countRows(connection)).as("messages leave no rows").isEqualTo(pairs);
         }
     }
 
     @Test
     void doesNotPublishRolledBackMessages(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect();
                 Connection other = stack.connect()) {
             connection.setAutoCommit(false);
@@ -115,7 +115,7 @@ class MessageModeTest {
             stack.execute("SELECT tailrace.emit('a.b', 'k', '7')");
             stack.execute("COMMIT PREPARED 'mode-1'");
             stack.execute("SELECT tailrace.emit('a.b', 'k', '8')");
-            assertThat(stack.reader().awaitCount(9, EngineFixture.PATIENCE, fixture.topics.rawEvents()))
+            assertThat(stack.reader().awaitCount(9, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .extracting(record -> TopicReader.text(record.value()))
                     .containsExactly("0", "1", "2", "3", "4", "5", "7", "6", "8");
         }
@@ -141,23 +141,26 @@ class MessageModeTest {
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] = (byte) i;
         }
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
             for (String payload : payloads) {
-                UUID id = NAMELESS.outbox()
+                UUID id = WITHOUT_ORIGIN
+                        .outbox()
                         .publish(connection, Event.of("a.b").json(payload).standingAlone());
-                ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), id.toString());
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id.toString());
                 assertThat(TopicReader.text(record.value())).isEqualTo(payload);
                 assertThat(header(record, "tailrace-payload")).isEqualTo("inline");
                 assertThat(TopicReader.text(record.key())).isEqualTo(id.toString());
             }
-            UUID binary = NAMELESS.outbox()
+            UUID binary = WITHOUT_ORIGIN
+                    .outbox()
                     .publish(connection, Event.of("a.b").binary(bytes, "x/y").standingAlone());
-            assertThat(fixture.record(fixture.topics.rawEvents(), binary.toString())
+            assertThat(fixture.awaitRecord(fixture.topics.rawEvents(), binary.toString())
                             .value())
                     .isEqualTo(bytes);
-            UUID none = NAMELESS.outbox().publish(connection, Event.of("a.b").standingAlone());
-            ConsumerRecord<byte[], byte[]> empty = fixture.record(fixture.topics.rawEvents(), none.toString());
+            UUID none =
+                    WITHOUT_ORIGIN.outbox().publish(connection, Event.of("a.b").standingAlone());
+            ConsumerRecord<byte[], byte[]> empty = fixture.awaitRecord(fixture.topics.rawEvents(), none.toString());
             assertThat(empty.value()).isNull();
             assertThat(header(empty, "tailrace-payload")).isEqualTo("null");
         }
@@ -181,7 +184,7 @@ class MessageModeTest {
         contents.put(content(id, "a.b") + "more", "the message cannot be read: its lengths add up to ");
         contents.put(content("no-id", "a.b"), "id is not a lower-case UUID");
         contents.put(content(id, "-"), "event_name is missing");
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
             stack.execute(
                     "SELECT pg_logical_emit_message(false, 'tailrace.outbox', 'outside of a transaction')",
@@ -189,14 +192,14 @@ class MessageModeTest {
                     "SELECT pg_logical_emit_message(true, 'tailrace.outbox', 'v1 5,36;other" + id + "')",
                     "SELECT pg_logical_emit_message(true, 'tailrace.outbox', 'v7 5,36;other" + id + "')");
             for (String content : contents.keySet()) {
-                byHand(connection, content.getBytes(StandardCharsets.UTF_8));
+                emitRaw(connection, content.getBytes(StandardCharsets.UTF_8));
             }
-            byte[] notText = content(id, "a.b").getBytes(StandardCharsets.UTF_8);
-            notText[notText.length - 1] = (byte) 0xff;
-            byHand(connection, notText);
+            byte[] invalidUtf8 = content(id, "a.b").getBytes(StandardCharsets.UTF_8);
+            invalidUtf8[invalidUtf8.length - 1] = (byte) 0xff;
+            emitRaw(connection, invalidUtf8);
             stack.execute("SELECT tailrace.emit('a.b', payload => '1')");
             List<ConsumerRecord<byte[], byte[]>> records =
-                    stack.reader().awaitCount(contents.size() + 2, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+                    stack.reader().awaitCount(contents.size() + 2, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             assertThat(records).hasSize(contents.size() + 2);
             List<String> problems = new ArrayList<>(contents.values());
             problems.add("event_name is not UTF-8");
@@ -227,33 +230,36 @@ class MessageModeTest {
     @Test
     void oversizedMessageIsRejectedByEmitOrLosesPayload(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
             // The largest message that emit accepts still fits a 1 MiB topic.
             String key = "😀".repeat(512);
             Event event =
                     Event.of("a.b").key(key).header("h", "x".repeat(16_000)).standingAlone();
-            int head = 16_000 + 4 * 512 + 200;
-            UUID fits = NAMELESS.outbox().publish(connection, event.json("\"" + "x".repeat(983_040 - head) + "\""));
-            assertThat(header(fixture.record(fixture.topics.rawEvents(), fits.toString()), "tailrace-payload"))
+            int overhead = 16_000 + 4 * 512 + 200;
+            UUID fits = WITHOUT_ORIGIN
+                    .outbox()
+                    .publish(connection, event.json("\"" + "x".repeat(983_040 - overhead) + "\""));
+            assertThat(header(fixture.awaitRecord(fixture.topics.rawEvents(), fits.toString()), "tailrace-payload"))
                     .isEqualTo("inline");
-            assertThat(stateOf(() ->
-                            NAMELESS.outbox().publish(connection, event.json("\"" + "x".repeat(983_040) + "\""))))
+            assertThat(sqlStateOf(() ->
+                            WITHOUT_ORIGIN.outbox().publish(connection, event.json("\"" + "x".repeat(983_040) + "\""))))
                     .isEqualTo("54000");
             stack.execute("ALTER DATABASE " + stack.database() + " SET tailrace.max_message_bytes = 3000000");
         }
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
             // Simulates a database on which no engine has started yet.
             fixture.awaitState(Health.State.READY);
             stack.execute("UPDATE tailrace.source SET max_record_bytes = NULL");
-            UUID large = NAMELESS.outbox()
+            UUID large = WITHOUT_ORIGIN
+                    .outbox()
                     .publish(
                             connection,
                             Event.of("a.b")
                                     .json("\"" + "x".repeat(1_100_000) + "\"")
                                     .standingAlone());
-            ConsumerRecord<byte[], byte[]> omitted = fixture.record(fixture.topics.rawEvents(), large.toString());
+            ConsumerRecord<byte[], byte[]> omitted = fixture.awaitRecord(fixture.topics.rawEvents(), large.toString());
             assertThat(omitted.value()).isNull();
             assertThat(header(omitted, "tailrace-payload")).isEqualTo("omitted");
             assertThat(header(omitted, "tailrace-reason")).isEqualTo("too-large");
@@ -263,11 +269,11 @@ class MessageModeTest {
     @Test
     void acceptsAnyIntegerAsEventVersion(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        try (EngineFixture fixture = messageMode(stack)) {
+        try (EngineFixture fixture = startInMessageMode(stack)) {
             for (int version : new int[] {Integer.MIN_VALUE, 0, Integer.MAX_VALUE}) {
                 String id = EngineFixture.query(
                         stack, "SELECT tailrace.emit('a.b', event_version => %d)::text".formatted(version));
-                ConsumerRecord<byte[], byte[]> record = fixture.record(fixture.topics.rawEvents(), id);
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id);
                 assertThat(header(record, "ce_eventversion")).isEqualTo(Integer.toString(version));
                 assertThat(header(record, "tailrace-reason")).isEqualTo("null");
             }
@@ -281,17 +287,19 @@ class MessageModeTest {
         try (Connection connection = stack.connect()) {
             Schema.migrate(connection, other, Scope.ALL, Ownership.of(new Namespace("other"), stack.database()));
         }
-        TailraceClient elsewhere = TailraceClient.builder()
+        TailraceClient otherSchemaClient = TailraceClient.builder()
                 .tables(other)
                 .outboxMode(OutboxMode.MESSAGE)
                 .build();
-        try (EngineFixture fixture = messageMode(stack);
+        try (EngineFixture fixture = startInMessageMode(stack);
                 Connection connection = stack.connect()) {
-            elsewhere
+            otherSchemaClient
                     .outbox()
                     .publish(connection, Event.of("a.theirs").json("1").standingAlone());
-            NAMELESS.outbox().publish(connection, Event.of("a.ours").json("2").standingAlone());
-            assertThat(stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents()))
+            WITHOUT_ORIGIN
+                    .outbox()
+                    .publish(connection, Event.of("a.ours").json("2").standingAlone());
+            assertThat(stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .extracting(record -> header(record, "ce_type"))
                     .containsExactly("a.ours");
         } finally {
@@ -311,13 +319,13 @@ class MessageModeTest {
                         .publish(connection, Event.of("a.b").key("k").json(Integer.toString(i)));
             }
             connection.commit();
-            assertThat(stack.reader().awaitCount(6, EngineFixture.PATIENCE, fixture.topics.rawEvents()))
+            assertThat(stack.reader().awaitCount(6, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .extracting(record -> TopicReader.text(record.value()))
                     .containsExactly("0", "1", "2", "3", "4", "5");
         }
     }
 
-    private static EngineFixture messageMode(Stack stack) {
+    private static EngineFixture startInMessageMode(Stack stack) {
         return new EngineFixture(stack, OutboxMode.MESSAGE).started();
     }
 
@@ -341,11 +349,11 @@ class MessageModeTest {
     }
 
     private static void emit(Connection connection, String key, String payload) throws SQLException {
-        NAMELESS.outbox().publish(connection, Event.of("a.b").key(key).json(payload));
+        WITHOUT_ORIGIN.outbox().publish(connection, Event.of("a.b").key(key).json(payload));
     }
 
     /** Names, values and order of all headers. */
-    private static List<String> all(ConsumerRecord<byte[], byte[]> record) {
+    private static List<String> allHeaders(ConsumerRecord<byte[], byte[]> record) {
         List<String> headers = new ArrayList<>();
         for (Header header : record.headers()) {
             headers.add(header.key() + "=" + HexFormat.of().formatHex(header.value()));
@@ -360,7 +368,7 @@ class MessageModeTest {
                 + (named ? name : "");
     }
 
-    private static void byHand(Connection connection, byte[] content) throws SQLException {
+    private static void emitRaw(Connection connection, byte[] content) throws SQLException {
         try (var statement =
                 connection.prepareStatement("SELECT pg_logical_emit_message(true, 'tailrace.outbox', ?::bytea)")) {
             statement.setBytes(1, content);
@@ -368,23 +376,23 @@ class MessageModeTest {
         }
     }
 
-    private static int rows(Connection connection) throws SQLException {
+    private static int countRows(Connection connection) throws SQLException {
         try (var row = connection.createStatement().executeQuery("SELECT count(*) FROM tailrace.outbox")) {
             row.next();
             return row.getInt(1);
         }
     }
 
-    private interface Act {
+    private interface SqlAction {
         void run() throws SQLException;
     }
 
-    private static String stateOf(Act act) {
+    private static String sqlStateOf(SqlAction action) {
         try {
-            act.run();
+            action.run();
             return "done";
-        } catch (SQLException refused) {
-            return String.valueOf(refused.getSQLState());
+        } catch (SQLException e) {
+            return String.valueOf(e.getSQLState());
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
-import io.tailrace.engine.publish.Progress;
+import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Clock;
@@ -22,11 +22,11 @@ class MetricNamesTest {
         var unused = new EngineMetrics(
                 registry,
                 "slot",
-                new Progress(Clock.systemUTC(), Optional::empty),
+                new CaptureProgress(Clock.systemUTC(), Optional::empty),
                 () -> new Health(Health.State.NEW, ""));
 
         MetricsReference.assertListed("Engine", registry);
-        ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));
+        ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
         assertThat(MetricsReference.meters(registry))
                 .allSatisfy(
                         id -> assertThat(id.getDescription()).as(id.getName()).isNotBlank());

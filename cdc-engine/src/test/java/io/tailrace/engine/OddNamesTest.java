@@ -46,12 +46,12 @@ class OddNamesTest {
                     "SELECT %s.cancel_command('0190b7a0-0000-7000-8000-000000000001')"
                             .formatted(TableNames.quoted(ODD.schema())));
             List<ConsumerRecord<byte[], byte[]>> events =
-                    stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+                    stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             assertThat(events).hasSize(1);
             assertThat(header(events.get(0), "ce_type")).isEqualTo("a.b");
             assertThat(TopicReader.text(events.get(0).value())).isEqualTo("{ }");
             List<ConsumerRecord<byte[], byte[]>> raw =
-                    stack.reader().awaitCount(2, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+                    stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
             assertThat(raw).extracting(each -> header(each, "tailrace-kind")).containsExactly("command", "control");
             assertThat(header(raw.get(1), "tailrace-control")).isEqualTo("cancel");
             assertThat(Schema.differences(connection, ODD)).isEmpty();

@@ -39,7 +39,7 @@ class OutageTest {
             connection.commit();
             insert(statement, "kept.last");
             connection.commit();
-            assertThat(types(stack.reader().awaitCount(3, EngineFixture.PATIENCE, fixture.topics.rawEvents())))
+            assertThat(types(stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawEvents())))
                     .containsExactlyInAnyOrder("kept.first", "kept.second", "kept.last");
         }
     }
@@ -49,23 +49,23 @@ class OutageTest {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('before.all')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
 
             stack.postgres().stopImmediate();
             fixture.awaitState(Health.State.WAITING);
             stack.postgres().start();
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('after.postgres')");
-            stack.reader().awaitCount(2, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
 
             stack.kafka().stop();
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('without.broker')");
             stack.kafka().start();
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('after.broker')");
-            assertThat(types(stack.reader().awaitCount(4, EngineFixture.PATIENCE, fixture.topics.rawEvents())))
+            assertThat(types(stack.reader().awaitCount(4, EngineFixture.TIMEOUT, fixture.topics.rawEvents())))
                     .containsExactlyInAnyOrder("before.all", "after.postgres", "without.broker", "after.broker");
             fixture.awaitState(Health.State.READY);
             // The slot monitor must reconnect too.
-            await().atMost(EngineFixture.PATIENCE).until(() -> fixture.gauge("slot.active") == 1);
+            await().atMost(EngineFixture.TIMEOUT).until(() -> fixture.gauge("slot.active") == 1);
         }
     }
 
@@ -77,7 +77,7 @@ class OutageTest {
                 "CREATE ROLE " + role + " LOGIN REPLICATION",
                 "GRANT USAGE ON SCHEMA tailrace TO " + role,
                 "GRANT SELECT, UPDATE ON tailrace.source TO " + role);
-        TailraceConfig all = EngineFixture.config(
+        TailraceConfig defaults = EngineFixture.config(
                 stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
         SourceConfig source = new SourceConfig(
                 "127.0.0.1",
@@ -88,17 +88,17 @@ class OutageTest {
                 "disable",
                 TableNames.DEFAULT);
         TailraceConfig config = new TailraceConfig(
-                all.namespace(),
+                defaults.namespace(),
                 source,
-                all.kafka(),
-                all.topics(),
-                all.engine(),
-                all.router(),
-                all.executor(),
-                all.http());
+                defaults.kafka(),
+                defaults.topics(),
+                defaults.engine(),
+                defaults.router(),
+                defaults.executor(),
+                defaults.http());
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
         }

@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class RecoveryKillTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(600);
+    private static final Duration TIMEOUT = Duration.ofSeconds(600);
 
-    private static final int FILL = 100_000;
+    private static final int ROWS_PER_INSERT = 100_000;
 
     private static final String READING = "reading ";
     private static final String READ = "read ";
-    private static final String HOLD = "the raw topics hold ";
+    private static final String SCAN_FINISHED = "the raw topics hold ";
     private static final String PUBLISHED = "published ";
 
     /** How often each row was read, indexed by row number. */
@@ -38,74 +38,78 @@ class RecoveryKillTest {
     @Test
     @Tag("ci")
     void killedRecoveryNeitherLosesNorDuplicatesRows(Stack stack) throws Exception {
-        recovered(stack, 20_000, 7_000, "64m");
+        assertRecoversAfterKills(stack, 20_000, 7_000, "64m");
     }
 
     /** Set the row count with {@code -Dtailrace.rows}. */
     @Tag("long")
     @Test
     void killedRecoveryHandlesMillionsOfRows(Stack stack) throws Exception {
-        recovered(stack, Integer.getInteger("tailrace.rows", 2_000_000), 60_000, "128m");
+        assertRecoversAfterKills(stack, Integer.getInteger("tailrace.rows", 2_000_000), 60_000, "128m");
     }
 
-    /** @param lacking rows committed while the slot is missing; the first tenth of them reuse existing ids */
-    private void recovered(Stack stack, int rows, int lacking, String heap) throws Exception {
-        int captured = rows - lacking;
-        int twins = lacking / 10;
+    /** @param uncaptured rows committed while the slot is missing; the first tenth of them reuse existing ids */
+    private void assertRecoversAfterKills(Stack stack, int rows, int uncaptured, String heap) throws Exception {
+        int captured = rows - uncaptured;
+        int reusedIds = uncaptured / 10;
         counts = new byte[rows + 1];
         EngineFixture.migrate(stack);
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         fill(stack, captured);
         stack.execute(
-                EngineFixture.dropSlot("tailrace_%s_%s".formatted(stack.namespace(), stack.database())),
-                insert(0, lacking - 1, "CASE WHEN n < %d THEN n * 7 ELSE %d + n END".formatted(twins, captured)));
+                EngineFixture.dropSlotSql("tailrace_%s_%s".formatted(stack.namespace(), stack.database())),
+                insert(
+                        0,
+                        uncaptured - 1,
+                        "CASE WHEN n < %d THEN n * 7 ELSE %d + n END".formatted(reusedIds, captured)));
         // A record whose row was deleted must not cause anything to be published.
         stack.execute("DELETE FROM tailrace.outbox WHERE id = " + id(Integer.toString(captured - 1)));
-        System.out.printf("%d rows captured, %d lacking: %d ms%n", captured, lacking, millisSince(began));
+        System.out.printf("%d rows captured, %d lacking: %d ms%n", captured, uncaptured, millisSince(startNanos));
 
-        killedWhileItReads(stack, heap, captured);
-        killedWhileItPublishes(stack, heap, lacking);
+        killWhileReading(stack, heap, captured);
+        killWhilePublishing(stack, heap, uncaptured);
         try (EngineFixture fixture = new EngineFixture(stack)) {
             assertThatThrownBy(fixture::started).isInstanceOf(StartRefused.class);
         }
         stack.execute(insert(rows, rows, "n"));
-        int published = runToTheEnd(stack, heap);
+        int published = runToCompletion(stack, heap);
 
-        count(stack);
+        countRecords(stack);
         int missing = 0;
-        int doubled = 0;
+        int duplicated = 0;
         for (int n = 0; n < counts.length; n++) {
             // Rows that reuse an id leave their own numbers unused.
-            int wanted = n % 7 == 0 && n / 7 < twins ? 2 : n >= captured && n < captured + twins ? 0 : 1;
-            missing += Math.max(0, wanted - counts[n]);
-            doubled += Math.max(0, counts[n] - wanted);
+            int expected = n % 7 == 0 && n / 7 < reusedIds ? 2 : n >= captured && n < captured + reusedIds ? 0 : 1;
+            missing += Math.max(0, expected - counts[n]);
+            duplicated += Math.max(0, counts[n] - expected);
         }
-        System.out.printf("%d rows: %d missing, %d doubled%n", rows + 1, missing, doubled);
+        System.out.printf("%d rows: %d missing, %d doubled%n", rows + 1, missing, duplicated);
         assertThat(missing).as("missing").isZero();
-        assertThat(doubled).as("doubled").isZero();
-        assertThat(published).as("rows published by the last recovery").isBetween(1, lacking - 1);
+        assertThat(duplicated).as("doubled").isZero();
+        assertThat(published).as("rows published by the last recovery").isBetween(1, uncaptured - 1);
         assertThat(EngineFixture.query(stack, "SELECT count(*) FROM tailrace.outbox WHERE event_name = 'a.row'"))
                 .isEqualTo(Integer.toString(rows));
     }
 
-    private static void killedWhileItReads(Stack stack, String heap, int captured) {
+    private static void killWhileReading(Stack stack, String heap, int captured) {
         try (ChildJvm recovery = RecoveryProcess.start(stack, heap)) {
-            String said = recovery.awaitLine(
+            String matchedLine = recovery.awaitLine(
                     "half of the topics",
-                    line -> captured > 1_000_000 ? told(line, READ) >= captured / 2 : line.startsWith(READING),
-                    PATIENCE);
+                    line -> captured > 1_000_000 ? parseCount(line, READ) >= captured / 2 : line.startsWith(READING),
+                    TIMEOUT);
             recovery.kill();
-            System.out.println("killed at: " + said);
-            assertThat(recovery.output()).as("killed in the middle").noneMatch(line -> line.startsWith(HOLD));
+            System.out.println("killed at: " + matchedLine);
+            assertThat(recovery.output()).as("killed in the middle").noneMatch(line -> line.startsWith(SCAN_FINISHED));
         }
     }
 
-    private static void killedWhileItPublishes(Stack stack, String heap, int lacking) {
+    private static void killWhilePublishing(Stack stack, String heap, int uncaptured) {
         try (ChildJvm recovery = RecoveryProcess.start(stack, heap)) {
-            int half = lacking > 20_000 ? lacking / 2 : 1;
-            String said = recovery.awaitLine("half published", line -> told(line, PUBLISHED) >= half, PATIENCE);
+            int half = uncaptured > 20_000 ? uncaptured / 2 : 1;
+            String matchedLine =
+                    recovery.awaitLine("half published", line -> parseCount(line, PUBLISHED) >= half, TIMEOUT);
             recovery.kill();
-            System.out.println("killed at: " + said);
+            System.out.println("killed at: " + matchedLine);
             assertThat(recovery.output())
                     .as("killed in the middle")
                     .noneMatch(line -> line.startsWith(RecoveryProcess.DONE));
@@ -113,17 +117,19 @@ class RecoveryKillTest {
     }
 
     /** Returns the number of published rows. */
-    private static int runToTheEnd(Stack stack, String heap) {
-        long began = System.nanoTime();
+    private static int runToCompletion(Stack stack, String heap) {
+        long startNanos = System.nanoTime();
         try (ChildJvm recovery = RecoveryProcess.start(stack, heap)) {
-            String said = recovery.awaitLine(RecoveryProcess.DONE, PATIENCE);
+            String matchedLine = recovery.awaitLine(RecoveryProcess.DONE, TIMEOUT);
             assertThat(recovery.awaitExit(Duration.ofSeconds(30))).isZero();
-            System.out.printf("completed in %d ms, %s; output: %s%n", millisSince(began), said, words(recovery));
-            return (int) told(said, RecoveryProcess.DONE);
+            System.out.printf(
+                    "completed in %d ms, %s; output: %s%n",
+                    millisSince(startNanos), matchedLine, progressLines(recovery));
+            return (int) parseCount(matchedLine, RecoveryProcess.DONE);
         }
     }
 
-    private static List<String> words(ChildJvm recovery) {
+    private static List<String> progressLines(ChildJvm recovery) {
         return recovery.output().stream()
                 .filter(line -> Character.isLowerCase(line.isEmpty() ? ' ' : line.charAt(0)))
                 .toList();
@@ -131,26 +137,28 @@ class RecoveryKillTest {
 
     private static void fill(Stack stack, int rows) throws SQLException {
         try (ChildJvm engine = EngineProcess.start(stack)) {
-            engine.awaitLine(EngineProcess.READY, PATIENCE);
-            for (int first = 0; first < rows; first += FILL) {
-                stack.execute(insert(first, Math.min(first + FILL, rows) - 1, "n"));
+            engine.awaitLine(EngineProcess.READY, TIMEOUT);
+            for (int first = 0; first < rows; first += ROWS_PER_INSERT) {
+                stack.execute(insert(first, Math.min(first + ROWS_PER_INSERT, rows) - 1, "n"));
             }
             int[] read = {0};
-            try (Witness witness = new Witness(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
-                witness.readUntil(record -> read[0]++, () -> read[0] >= rows, PATIENCE);
+            try (StreamingTopicReader reader =
+                    new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
+                reader.readUntil(record -> read[0]++, () -> read[0] >= rows, TIMEOUT);
             }
             assertThat(read[0]).isEqualTo(rows);
         }
     }
 
     /** Starts an engine and counts all records up to a marker row, which follows any duplicate or late record. */
-    private void count(Stack stack) throws SQLException {
+    private void countRecords(Stack stack) throws SQLException {
         try (ChildJvm engine = EngineProcess.start(stack);
-                Witness witness = new Witness(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
-            engine.awaitLine(EngineProcess.READY, PATIENCE);
+                StreamingTopicReader reader =
+                        new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
+            engine.awaitLine(EngineProcess.READY, TIMEOUT);
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('the.end')");
-            witness.readUntil(this::add, () -> ended, PATIENCE);
-            witness.readToEnd(this::add);
+            reader.readUntil(this::add, () -> ended, TIMEOUT);
+            reader.readToEnd(this::add);
         }
         assertThat(ended).as("the engine published the marker row").isTrue();
     }
@@ -177,15 +185,15 @@ class RecoveryKillTest {
     }
 
     /** Parses the number after a prefix; returns -1 if the line lacks the prefix. */
-    private static long told(String line, String begin) {
-        return line.startsWith(begin)
-                ? Long.parseLong(line.substring(begin.length())
+    private static long parseCount(String line, String prefix) {
+        return line.startsWith(prefix)
+                ? Long.parseLong(line.substring(prefix.length())
                         .replaceFirst("\\D* .*", "")
                         .replace(",", ""))
                 : -1;
     }
 
-    private static long millisSince(long began) {
-        return Duration.ofNanos(System.nanoTime() - began).toMillis();
+    private static long millisSince(long startNanos) {
+        return Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
     }
 }

@@ -1,8 +1,8 @@
 package io.tailrace.engine;
 
-import io.tailrace.engine.recover.Order;
-import io.tailrace.engine.recover.Order.Way;
-import io.tailrace.engine.recover.Report;
+import io.tailrace.engine.recovery.RecoveryReport;
+import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.Stack;
 import java.lang.management.ManagementFactory;
@@ -35,10 +35,10 @@ public final class RecoveryProcess {
     }
 
     public static void main(String[] arguments) throws SQLException {
-        Report report = new EngineOperations(
+        RecoveryReport report = new EngineOperations(
                         EngineFixture.config(arguments[0], arguments[1], Integer.parseInt(arguments[2]), arguments[3]))
                 .recover(
-                        new Order(Way.FROM_TABLE, false, Optional.empty(), "ann", "INC-1"),
+                        new RecoveryRequest(RecoveryMode.FROM_TABLE, false, Optional.empty(), "ann", "INC-1"),
                         Clock.systemUTC(),
                         System.out::println);
         long peak = ManagementFactory.getMemoryPoolMXBeans().stream()

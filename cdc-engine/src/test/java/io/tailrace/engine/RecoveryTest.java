@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.engine.recover.Order;
-import io.tailrace.engine.recover.Order.Way;
-import io.tailrace.engine.recover.Report;
+import io.tailrace.engine.recovery.RecoveryReport;
+import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -45,11 +45,11 @@ class RecoveryTest {
                     RICH_ROW.formatted(1),
                     "INSERT INTO tailrace.internal_command (command_name, run_at) VALUES ('bill', '2020-01-01 00:00:00.0001Z')",
                     "INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('00000000-0000-7000-8000-000000000001', 'a.twice', '1')");
-            stack.reader().awaitCount(2, EngineFixture.PATIENCE, fixture.topics.rawEvents());
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+            stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
         }
         stack.execute(
-                EngineFixture.dropSlot(slot(stack)),
+                EngineFixture.dropSlotSql(slot(stack)),
                 RICH_ROW.formatted(2),
                 "INSERT INTO tailrace.outbox (event_name, payload_binary, content_type) VALUES ('a.binary', '\\x00ff', 'x/y')",
                 "INSERT INTO tailrace.outbox (event_name, headers) VALUES ('a.malformed', '[]')",
@@ -59,28 +59,29 @@ class RecoveryTest {
                 "INSERT INTO tailrace.internal_command (command_name, run_at) VALUES ('never', 'infinity')",
                 "INSERT INTO tailrace.internal_command (command_name, status) VALUES ('done', 'COMPLETED')");
 
-        Report dry = recover(stack, order(Way.FROM_TABLE, true));
-        assertThat(dry.compared().orElseThrow().events().lacking()).isEqualTo(504);
-        assertThat(slots(stack)).as("a dry run creates no slot").isZero();
+        RecoveryReport dry = recover(stack, request(RecoveryMode.FROM_TABLE, true));
+        assertThat(dry.compared().orElseThrow().events().missing()).isEqualTo(504);
+        assertThat(countSlots(stack)).as("a dry run creates no slot").isZero();
 
-        Report report = OpenTransaction.recoverBeside(stack, config(stack), order(Way.FROM_TABLE, false));
+        RecoveryReport report =
+                OpenTransactionRecovery.recover(stack, config(stack), request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(504);
         assertThat(report.publishedCommands()).isEqualTo(2);
-        assertThat(report.compared().orElseThrow().commands().settled()).isEqualTo(1);
+        assertThat(report.compared().orElseThrow().commands().finished()).isEqualTo(1);
         assertThat(report.refusals()).singleElement().asString().contains("is gone");
         assertThat(report.epoch()).isEqualTo(1);
-        assertEverythingIsThereOnce(stack);
+        assertPublishedOnce(stack);
         assertThat(named(stack, "raw.events", "a.twice"))
                 .as("only the missing one of two rows with the same id is added")
                 .extracting(record -> TopicReader.text(record.value()))
                 .containsExactly("1", "2");
         List<ConsumerRecord<byte[], byte[]>> rich = named(stack, "raw.events", "sales.order-placed");
-        assertThat(same(rich.get(1))).isEqualTo(same(rich.get(0)));
+        assertThat(stableHeaders(rich.get(1))).isEqualTo(stableHeaders(rich.get(0)));
         assertThat(rich.get(1).value()).isEqualTo(rich.get(0).value());
         List<ConsumerRecord<byte[], byte[]>> bills = named(stack, "raw.commands", "bill");
-        assertThat(same(bills.get(1)))
-                .isEqualTo(same(bills.get(0)))
+        assertThat(stableHeaders(bills.get(1)))
+                .isEqualTo(stableHeaders(bills.get(0)))
                 .containsEntry("tailrace-not-before", "1577836800001");
         assertThat(named(stack, "raw.commands", "never")
                         .get(0)
@@ -89,7 +90,7 @@ class RecoveryTest {
                         .value())
                 .asString()
                 .isEqualTo(Long.toString(Long.MAX_VALUE));
-        assertThat(notes(stack))
+        assertThat(auditRecords(stack))
                 .singleElement()
                 .asString()
                 .contains(
@@ -99,7 +100,7 @@ class RecoveryTest {
                         "\"publishedEvents\":504",
                         "\"note\":\"INC-1\"");
         // A second recovery finds nothing missing.
-        assertThat(recover(stack, order(Way.FROM_TABLE, false)).publishedEvents())
+        assertThat(recover(stack, request(RecoveryMode.FROM_TABLE, false)).publishedEvents())
                 .isZero();
     }
 
@@ -115,35 +116,35 @@ class RecoveryTest {
                     insertCommand("00000000-0000-7000-8000-00000000000b"),
                     "UPDATE tailrace.internal_command SET status = 'DEAD', turn = 3, place = 7, attempts = 2, last_error = 'x' WHERE id = '"
                             + dead + "'");
-            stack.reader().awaitCount(3, EngineFixture.PATIENCE, fixture.topics.rawCommands());
+            stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
         }
         stack.execute(
-                EngineFixture.dropSlot(slot(stack)),
+                EngineFixture.dropSlotSql(slot(stack)),
                 "SELECT tailrace.requeue_command('" + dead + "')",
                 "SELECT tailrace.reschedule_command('" + moved + "', '2030-01-01Z')");
 
-        Report report = recover(stack, order(Way.FROM_TABLE, false));
+        RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedCommands()).isZero();
-        assertThat(report.publishedActs()).isEqualTo(2);
-        Map<String, Map<String, @Nullable String>> acts = new HashMap<>();
+        assertThat(report.publishedActions()).isEqualTo(2);
+        Map<String, Map<String, @Nullable String>> actions = new HashMap<>();
         stack
                 .reader()
                 .await(
                         "acts",
                         records -> records.size() >= 5,
-                        EngineFixture.PATIENCE,
+                        EngineFixture.TIMEOUT,
                         stack.namespace() + ".raw.commands")
                 .stream()
                 .filter(record -> "control".equals(EngineFixture.header(record, "tailrace-kind")))
-                .forEach(record -> acts.put(EngineFixture.header(record, "ce_id"), TopicReader.headers(record)));
-        assertThat(acts).containsOnlyKeys(dead, moved);
-        assertThat(acts.get(dead))
+                .forEach(record -> actions.put(EngineFixture.header(record, "ce_id"), TopicReader.headers(record)));
+        assertThat(actions).containsOnlyKeys(dead, moved);
+        assertThat(actions.get(dead))
                 .containsEntry("tailrace-control", "requeue")
                 .containsEntry("tailrace-turn", "4")
                 .containsEntry("tailrace-place", "0:7")
                 .containsEntry("ce_type", "bill");
-        assertThat(acts.get(moved))
+        assertThat(actions.get(moved))
                 .containsEntry("tailrace-control", "reschedule")
                 .containsEntry("tailrace-not-before", "1893456000000");
     }
@@ -158,31 +159,31 @@ class RecoveryTest {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
         stack.execute(
-                EngineFixture.dropSlot(slot(stack)),
+                EngineFixture.dropSlotSql(slot(stack)),
                 "INSERT INTO tailrace.outbox (event_name) SELECT 'a.gap' FROM generate_series(1, 5000)");
 
         assertThatThrownBy(() -> new EngineOperations(config(stack))
-                        .recover(order(Way.FROM_TABLE, false), Clock.systemUTC(), line -> {
+                        .recover(request(RecoveryMode.FROM_TABLE, false), Clock.systemUTC(), line -> {
                             if (line.startsWith("published")) {
                                 throw new IllegalStateException("killed");
                             }
                         }))
                 .hasMessage("killed");
-        stack.reader().awaitCount(2001, EngineFixture.PATIENCE, stack.namespace() + ".raw.events");
+        stack.reader().awaitCount(2001, EngineFixture.TIMEOUT, stack.namespace() + ".raw.events");
         assertThat(named(stack, "raw.events", "a.gap").size()).isEqualTo(2000);
-        assertThat(slots(stack)).isEqualTo(1);
+        assertThat(countSlots(stack)).isEqualTo(1);
         try (EngineFixture fixture = new EngineFixture(stack)) {
             assertThatThrownBy(fixture::started).isInstanceOf(StartRefused.class);
         }
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.meanwhile')");
 
-        assertThat(recover(stack, order(Way.FROM_TABLE, false)).publishedEvents())
+        assertThat(recover(stack, request(RecoveryMode.FROM_TABLE, false)).publishedEvents())
                 .isEqualTo(3001);
 
-        assertEverythingIsThereOnce(stack);
+        assertPublishedOnce(stack);
     }
 
     @Test
@@ -190,26 +191,27 @@ class RecoveryTest {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.after')");
-        RefusalTest.losePosition(stack);
+        RefusalTest.deletePosition(stack);
 
-        Report report = recover(stack, order(Way.FROM_TABLE, false));
+        RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(1);
         // Without a position, a recreated topic cannot be ruled out.
         assertThat(report.epoch()).isEqualTo(2);
-        assertEverythingIsThereOnce(stack);
+        assertPublishedOnce(stack);
     }
 
     @Test
     void publishesRowsOlderThanSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        stack.execute(EngineFixture.dropSlot(slot(stack)), "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
-        assertThat(recover(stack, order(Way.FROM_TABLE, false)).publishedEvents())
+        stack.execute(
+                EngineFixture.dropSlotSql(slot(stack)), "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
+        assertThat(recover(stack, request(RecoveryMode.FROM_TABLE, false)).publishedEvents())
                 .isEqualTo(1);
-        assertEverythingIsThereOnce(stack);
+        assertPublishedOnce(stack);
     }
 
     /** Retention has emptied a partition, as happens with few keys, so the topic's history is unknown. */
@@ -222,36 +224,35 @@ class RecoveryTest {
             try (EngineFixture fixture = new EngineFixture(stack).started()) {
                 stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.forgotten')");
                 stack.execute("UPDATE tailrace.outbox SET occurred_at = now() - interval '30 days'");
-                stack.reader().awaitCount(1, EngineFixture.PATIENCE, rawEvents);
+                stack.reader().awaitCount(1, EngineFixture.TIMEOUT, rawEvents);
                 try (Statement statement = late.createStatement()) {
                     statement.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.late')");
                 }
                 stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
-                stack.reader().awaitCount(2, EngineFixture.PATIENCE, rawEvents);
+                stack.reader().awaitCount(2, EngineFixture.TIMEOUT, rawEvents);
             }
-            ConsumerRecord<byte[], byte[]> forgotten =
+            ConsumerRecord<byte[], byte[]> expired =
                     named(stack, "raw.events", "a.forgotten").get(0);
             ConsumerRecord<byte[], byte[]> before =
                     named(stack, "raw.events", "a.before").get(0);
-            stack.execute(EngineFixture.dropSlot(slot(stack)));
+            stack.execute(EngineFixture.dropSlotSql(slot(stack)));
             late.commit();
             try (Admin admin = stack.admin()) {
                 // Keeps the other record: its row is recent and would count as missing.
-                long upTo = forgotten.partition() == before.partition() ? before.offset() : forgotten.offset() + 1;
+                long upTo = expired.partition() == before.partition() ? before.offset() : expired.offset() + 1;
                 admin.deleteRecords(Map.of(
-                                new TopicPartition(rawEvents, forgotten.partition()),
-                                RecordsToDelete.beforeOffset(upTo)))
+                                new TopicPartition(rawEvents, expired.partition()), RecordsToDelete.beforeOffset(upTo)))
                         .all()
                         .get();
             }
         }
 
         Clock later = Clock.offset(Clock.systemUTC(), Duration.ofDays(20));
-        assertThatThrownBy(() ->
-                        new EngineOperations(config(stack)).recover(order(Way.FROM_TABLE, true), later, line -> {}))
+        assertThatThrownBy(() -> new EngineOperations(config(stack))
+                        .recover(request(RecoveryMode.FROM_TABLE, true), later, line -> {}))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("--since INSTANT");
-        Report report = recover(stack, order(Way.FROM_TABLE, false));
+        RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(1);
         assertThat(report.compared().orElseThrow().events().older()).isEqualTo(1);
@@ -264,7 +265,7 @@ class RecoveryTest {
         String rawEvents = stack.namespace() + ".raw.events";
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, rawEvents);
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, rawEvents);
         }
         try (Admin admin = stack.admin()) {
             admin.deleteTopics(List.of(rawEvents)).all().get();
@@ -275,12 +276,12 @@ class RecoveryTest {
                     .hasMessageContaining("Topic " + rawEvents + " was deleted and recreated");
         }
 
-        Report report = recover(stack, order(Way.FROM_TABLE, false));
+        RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(1);
         assertThat(report.epochBefore()).isEqualTo(1);
         assertThat(report.epoch()).isEqualTo(2);
-        assertEverythingIsThereOnce(stack);
+        assertPublishedOnce(stack);
         assertThat(stack.reader().read(rawEvents))
                 .extracting(record -> TopicReader.header(record, "tailrace-seq"))
                 .containsOnly("2");
@@ -291,22 +292,23 @@ class RecoveryTest {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
-        assertThatThrownBy(() -> recover(stack, order(Way.ACCEPT_GAP, false)))
+        assertThatThrownBy(() -> recover(stack, request(RecoveryMode.ACCEPT_GAP, false)))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("There is no gap to accept");
-        stack.execute(EngineFixture.dropSlot(slot(stack)), "INSERT INTO tailrace.outbox (event_name) VALUES ('a.gap')");
+        stack.execute(
+                EngineFixture.dropSlotSql(slot(stack)), "INSERT INTO tailrace.outbox (event_name) VALUES ('a.gap')");
 
-        recover(stack, order(Way.ACCEPT_GAP, false));
+        recover(stack, request(RecoveryMode.ACCEPT_GAP, false));
 
-        assertThat(notes(stack))
+        assertThat(auditRecords(stack))
                 .singleElement()
                 .asString()
                 .contains("\"act\":\"engine recover --accept-gap\"", "\"by\":\"ann\"", "\"note\":\"INC-1\"", "is gone");
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.after')");
-            assertThat(stack.reader().awaitCount(2, EngineFixture.PATIENCE, fixture.topics.rawEvents()))
+            assertThat(stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .extracting(record -> EngineFixture.header(record, "ce_type"))
                     .containsExactlyInAnyOrder("a.before", "a.after");
         }
@@ -316,12 +318,12 @@ class RecoveryTest {
     void refusesRecoveryWhileEngineRuns(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
-            assertThatThrownBy(() -> recover(stack, order(Way.FROM_TABLE, false)))
+            assertThatThrownBy(() -> recover(stack, request(RecoveryMode.FROM_TABLE, false)))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageMatching(
                             "An engine runs for slot \\S+ \\(PostgreSQL backend \\d+, a client at 127.0.0.1:\\d+.*");
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             assertThat(fixture.registry
                             .get("tailrace.engine.rebuilds")
                             .counter()
@@ -330,16 +332,16 @@ class RecoveryTest {
         }
     }
 
-    private static Order order(Way way, boolean dryRun) {
-        return new Order(way, dryRun, Optional.empty(), "ann", "INC-1");
+    private static RecoveryRequest request(RecoveryMode mode, boolean dryRun) {
+        return new RecoveryRequest(mode, dryRun, Optional.empty(), "ann", "INC-1");
     }
 
-    private static Report recover(Stack stack, Order order) throws SQLException {
-        return new EngineOperations(config(stack)).recover(order, Clock.systemUTC(), line -> {});
+    private static RecoveryReport recover(Stack stack, RecoveryRequest request) throws SQLException {
+        return new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), line -> {});
     }
 
     /** Starts an engine, waits for one more row and compares the topics with the tables. */
-    private static void assertEverythingIsThereOnce(Stack stack) throws Exception {
+    private static void assertPublishedOnce(Stack stack) throws Exception {
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.last')");
             stack.reader()
@@ -347,19 +349,19 @@ class RecoveryTest {
                             "the last row",
                             records -> records.stream()
                                     .anyMatch(record -> "a.last".equals(EngineFixture.header(record, "ce_type"))),
-                            EngineFixture.PATIENCE,
+                            EngineFixture.TIMEOUT,
                             fixture.topics.rawEvents());
         }
-        assertThat(RowCounts.read(stack.reader().read(stack.namespace() + ".raw.events")))
-                .isEqualTo(RowCounts.held(stack, "SELECT id, count(*) FROM tailrace.outbox GROUP BY id"));
-        assertThat(RowCounts.read(stack.reader().read(stack.namespace() + ".raw.commands")))
-                .isEqualTo(RowCounts.held(
+        assertThat(RowCounts.inTopic(stack.reader().read(stack.namespace() + ".raw.events")))
+                .isEqualTo(RowCounts.inTable(stack, "SELECT id, count(*) FROM tailrace.outbox GROUP BY id"));
+        assertThat(RowCounts.inTopic(stack.reader().read(stack.namespace() + ".raw.commands")))
+                .isEqualTo(RowCounts.inTable(
                         stack,
                         "SELECT id, count(*) FROM tailrace.internal_command WHERE status = 'PENDING' GROUP BY id"));
     }
 
-    private static long slots(Stack stack) throws SQLException {
-        return RowCounts.held(
+    private static long countSlots(Stack stack) throws SQLException {
+        return RowCounts.inTable(
                         stack,
                         "SELECT 'slots', count(*) FROM pg_replication_slots WHERE slot_name = '" + slot(stack) + "'")
                 .getOrDefault("slots", 0L);
@@ -373,13 +375,13 @@ class RecoveryTest {
     }
 
     /** The headers that must be equal for two rows with the same content. */
-    private static Map<String, @Nullable String> same(ConsumerRecord<byte[], byte[]> record) {
+    private static Map<String, @Nullable String> stableHeaders(ConsumerRecord<byte[], byte[]> record) {
         Map<String, @Nullable String> headers = new HashMap<>(TopicReader.headers(record));
         Stream.of("ce_id", "ce_time", "tailrace-xid", "ce_partitionkey").forEach(headers::remove);
         return headers;
     }
 
-    private static List<String> notes(Stack stack) {
+    private static List<String> auditRecords(Stack stack) {
         return stack.reader().read(stack.namespace() + ".operations").stream()
                 .filter(record -> String.valueOf(TopicReader.text(record.key())).startsWith("engine-recover/"))
                 .map(record -> String.valueOf(TopicReader.text(record.value())))

@@ -12,7 +12,7 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.charset.StandardCharsets;
@@ -129,19 +129,20 @@ class RefusalTest {
                     "INSERT INTO tailrace.outbox (event_name) VALUES ('in.the-gap')");
             fixture.awaitState(Health.State.FAILED);
         }
-        awaitNobody(stack);
+        awaitNoSessions(stack);
         stack.execute(publication + " ADD TABLE tailrace.outbox");
         assertRefused(
                 stack, "no recovery was run since", "does not publish \"tailrace\".\"outbox\"", "recover --from-table");
-        awaitNobody(stack);
+        awaitNoSessions(stack);
         new EngineOperations(config(stack, "postgres"))
                 .recover(
-                        new Order(Order.Way.FROM_TABLE, false, Optional.empty(), "ann", ""),
+                        new RecoveryRequest(
+                                RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "ann", ""),
                         Clock.systemUTC(),
                         line -> {});
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             fixture.awaitState(Health.State.READY);
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
     }
 
@@ -158,7 +159,7 @@ class RefusalTest {
                     .get();
             stack.execute("INSERT INTO tailrace.outbox (event_name, ordering_key)"
                     + " SELECT 'a.b', 'k' || n FROM generate_series(1, 40) n");
-            assertThat(stack.reader().awaitCount(40, EngineFixture.PATIENCE, topic))
+            assertThat(stack.reader().awaitCount(40, EngineFixture.TIMEOUT, topic))
                     .allSatisfy(record -> assertThat(record.partition()).isLessThan(3));
         }
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -195,7 +196,7 @@ class RefusalTest {
         EngineFixture.migrate(stack);
         TailraceConfig config = config(stack, "postgres");
         TopicsConfig topics = config.topics();
-        TopicsConfig made = new TopicsConfig(
+        TopicsConfig withoutAutoCreate = new TopicsConfig(
                 topics.partitions(),
                 topics.replication(),
                 topics.minInsyncReplicas(),
@@ -208,7 +209,7 @@ class RefusalTest {
                         config.namespace(),
                         config.source(),
                         config.kafka(),
-                        made,
+                        withoutAutoCreate,
                         config.engine(),
                         config.router(),
                         config.executor(),
@@ -228,7 +229,7 @@ class RefusalTest {
     void refusesLostPosition(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         captureOneRow(stack);
-        losePosition(stack);
+        deletePosition(stack);
         assertRefused(stack, "The position of slot " + slot(stack) + " is lost");
     }
 
@@ -253,7 +254,7 @@ class RefusalTest {
         }
     }
 
-    static void losePosition(Stack stack) throws Exception {
+    static void deletePosition(Stack stack) throws Exception {
         // A tombstone deletes the position.
         try (KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of())))) {
@@ -266,34 +267,34 @@ class RefusalTest {
     private static void captureOneRow(Stack stack) throws Exception {
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
-        awaitNobody(stack);
+        awaitNoSessions(stack);
     }
 
     /**
      * Waits until the server has ended the engine's sessions. Until then the slot cannot be advanced, and the next
      * engine would become a standby instead of refusing.
      */
-    static void awaitNobody(Stack stack) {
-        await().atMost(EngineFixture.PATIENCE)
+    static void awaitNoSessions(Stack stack) {
+        await().atMost(EngineFixture.TIMEOUT)
                 .until(() -> EngineFixture.query(
                                 stack,
                                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()")
                         .equals("0"));
     }
 
-    private static String assertRefused(Stack stack, String... words) {
-        return assertRefused(stack, config(stack, "postgres"), words);
+    private static String assertRefused(Stack stack, String... fragments) {
+        return assertRefused(stack, config(stack, "postgres"), fragments);
     }
 
-    static String assertRefused(Stack stack, TailraceConfig config, String... words) {
+    static String assertRefused(Stack stack, TailraceConfig config, String... fragments) {
         try (EngineFixture fixture = new EngineFixture(stack, config)) {
             StartRefused refused = catchThrowableOfType(StartRefused.class, fixture::started);
             assertThat(refused)
-                    .as("refused because: %s", String.join(", ", words))
+                    .as("refused because: %s", String.join(", ", fragments))
                     .isNotNull();
-            assertThat(refused.getMessage()).contains(words);
+            assertThat(refused.getMessage()).contains(fragments);
             assertThat(fixture.engine.health().state()).isEqualTo(Health.State.FAILED);
             return String.valueOf(refused.getMessage());
         }
@@ -322,7 +323,7 @@ class RefusalTest {
     }
 
     private static String dropSlot(Stack stack) {
-        return EngineFixture.dropSlot(slot(stack));
+        return EngineFixture.dropSlotSql(slot(stack));
     }
 
     private static String slot(Stack stack) {

@@ -15,13 +15,13 @@ final class RowCounts {
 
     private RowCounts() {}
 
-    static Map<String, Long> read(List<ConsumerRecord<byte[], byte[]>> records) {
+    static Map<String, Long> inTopic(List<ConsumerRecord<byte[], byte[]>> records) {
         Map<String, Long> counts = new TreeMap<>();
         records.forEach(record -> counts.merge(EngineFixture.header(record, "ce_id"), 1L, Long::sum));
         return counts;
     }
 
-    static Map<String, Long> held(Stack stack, String query) throws SQLException {
+    static Map<String, Long> inTable(Stack stack, String query) throws SQLException {
         Map<String, Long> counts = new TreeMap<>();
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();

@@ -7,7 +7,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.engine.source.Lsn;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -42,7 +42,7 @@ class ServerRefusalTest {
         Path backup = directory.resolve("backup");
         Path standby = directory.resolve("standby");
         String slot = new Namespace(stack.namespace()).slot(DATABASE);
-        try (EmbeddedPostgres server = server(data, "logical")) {
+        try (EmbeddedPostgres server = startServer(data, "logical")) {
             server.createDatabase(DATABASE);
             migrate(server.jdbcUrl(DATABASE), stack);
             capture(stack, server, 1, 1);
@@ -54,7 +54,7 @@ class ServerRefusalTest {
             // Writes more WAL than a server start does.
             capture(stack, server, 2_000, 2_001);
         }
-        try (EmbeddedPostgres server = server(backup, "logical")) {
+        try (EmbeddedPostgres server = startServer(backup, "logical")) {
             RefusalTest.assertRefused(
                     stack,
                     config(stack, server),
@@ -72,7 +72,7 @@ class ServerRefusalTest {
                     stack, config(stack, server), "no recovery was run since", "it was restored from a backup");
         }
         Files.createFile(standby.resolve("standby.signal"));
-        try (EmbeddedPostgres server = server(standby, "logical")) {
+        try (EmbeddedPostgres server = startServer(standby, "logical")) {
             execute(server.jdbcUrl(), "SELECT pg_promote()");
             RefusalTest.assertRefused(
                     stack,
@@ -89,13 +89,13 @@ class ServerRefusalTest {
                     "This is another database cluster: its system id is",
                     "or connect to the cluster you meant");
         } finally {
-            execute(stack.postgres().jdbcUrl(), EngineFixture.dropSlot(slot), "DROP DATABASE shop");
+            execute(stack.postgres().jdbcUrl(), EngineFixture.dropSlotSql(slot), "DROP DATABASE shop");
         }
-        try (EmbeddedPostgres server = server(data, "logical")) {
+        try (EmbeddedPostgres server = startServer(data, "logical")) {
             assertThat(new EngineOperations(config(stack, server)).refusals())
                     .as("refusals of the copies do not apply to the original server")
                     .isEmpty();
-            exceed(server);
+            invalidateSlot(server);
             RefusalTest.assertRefused(
                     stack,
                     config(stack, server),
@@ -104,9 +104,9 @@ class ServerRefusalTest {
                     "raise max_slot_wal_keep_size",
                     "engine recover --from-table");
             // A server with a logical slot does not start with a lower wal_level.
-            execute(server.jdbcUrl(), EngineFixture.dropSlot(slot));
+            execute(server.jdbcUrl(), EngineFixture.dropSlotSql(slot));
         }
-        try (EmbeddedPostgres server = server(data, "replica")) {
+        try (EmbeddedPostgres server = startServer(data, "replica")) {
             RefusalTest.assertRefused(
                     stack, config(stack, server), "wal_level is replica. Set wal_level = logical in postgresql.conf");
         }
@@ -116,7 +116,7 @@ class ServerRefusalTest {
     @Test
     void refusesPromotedServerThatLostPublishedCommit(Stack stack) throws Exception {
         Path data = directory.resolve("data");
-        try (EmbeddedPostgres server = server(data, "logical")) {
+        try (EmbeddedPostgres server = startServer(data, "logical")) {
             server.createDatabase(DATABASE);
             migrate(server.jdbcUrl(DATABASE), stack);
             capture(stack, server, 1, 1);
@@ -129,11 +129,12 @@ class ServerRefusalTest {
             }
         }
         Files.createFile(data.resolve("standby.signal"));
-        try (EmbeddedPostgres server = server(data, "logical")) {
+        try (EmbeddedPostgres server = startServer(data, "logical")) {
             execute(server.jdbcUrl(), "SELECT pg_promote()");
             TailraceConfig config = config(stack, server);
             RefusalTest.assertRefused(stack, config, "has not committed transaction", "recover --from-table");
-            assertThat(GapTest.recover(config, Order.Way.FROM_TABLE).publishedEvents())
+            assertThat(GapTest.recover(config, RecoveryRequest.RecoveryMode.FROM_TABLE)
+                            .publishedEvents())
                     .isZero();
             assertThat(new EngineOperations(config).refusals()).isEmpty();
         }
@@ -154,7 +155,7 @@ class ServerRefusalTest {
     }
 
     /** Exceeds {@code max_slot_wal_keep_size} with few writes, by switching WAL segments. */
-    private static void exceed(EmbeddedPostgres server) throws SQLException {
+    private static void invalidateSlot(EmbeddedPostgres server) throws SQLException {
         execute(server.jdbcUrl(), "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'", "SELECT pg_reload_conf()");
         for (int segment = 0; segment < 4; segment++) {
             execute(
@@ -165,7 +166,7 @@ class ServerRefusalTest {
         }
     }
 
-    private static EmbeddedPostgres server(Path data, String walLevel) {
+    private static EmbeddedPostgres startServer(Path data, String walLevel) {
         return EmbeddedPostgres.builder()
                 .dataDirectory(data)
                 .setting("wal_level", walLevel)
@@ -192,7 +193,7 @@ class ServerRefusalTest {
             execute(
                     server.jdbcUrl(DATABASE),
                     "INSERT INTO tailrace.outbox (event_name) SELECT 'a.b' FROM generate_series(1, " + rows + ")");
-            stack.reader().awaitCount(total, EngineFixture.PATIENCE, fixture.topics.rawEvents());
+            stack.reader().awaitCount(total, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
         }
     }
 
@@ -206,12 +207,12 @@ class ServerRefusalTest {
     }
 
     private static void copy(Path from, Path to) throws IOException {
-        List<Path> all;
+        List<Path> paths;
         try (Stream<Path> tree = Files.walk(from)) {
-            all = tree.toList();
+            paths = tree.toList();
         }
-        for (Path each : all) {
-            Files.copy(each, to.resolve(from.relativize(each).toString()), StandardCopyOption.COPY_ATTRIBUTES);
+        for (Path path : paths) {
+            Files.copy(path, to.resolve(from.relativize(path).toString()), StandardCopyOption.COPY_ATTRIBUTES);
         }
     }
 }

@@ -23,20 +23,20 @@ class SmallTopicTest {
     @Test
     void everyMessageThatEmitAcceptsArrivesWithItsPayload(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        TailraceConfig usual = EngineFixture.config(stack);
+        TailraceConfig defaults = EngineFixture.config(stack);
         TailraceConfig small = new TailraceConfig(
-                usual.namespace(),
-                usual.source(),
-                usual.kafka(),
+                defaults.namespace(),
+                defaults.source(),
+                defaults.kafka(),
                 new TopicsConfig(3, 1, 1, true, 64 << 10, Duration.ofDays(14)),
-                usual.engine(),
-                usual.router(),
-                usual.executor(),
-                usual.http());
+                defaults.engine(),
+                defaults.router(),
+                defaults.executor(),
+                defaults.http());
         try (EngineFixture fixture = new EngineFixture(stack, small).started()) {
             fixture.awaitState(Health.State.READY);
             stack.execute(EMIT.formatted(62_000) + " FROM generate_series(1, 20)");
-            assertThat(stack.reader().awaitCount(20, EngineFixture.PATIENCE, fixture.topics.rawEvents()))
+            assertThat(stack.reader().awaitCount(20, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .allSatisfy(
                             record -> assertThat(record.serializedValueSize()).isEqualTo(62_002));
             assertThatThrownBy(() -> stack.execute(EMIT.formatted(65_000)))

@@ -24,27 +24,27 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class StopTest {
 
-    private static final Duration SHORT = Duration.ofSeconds(10);
+    private static final Duration MAX_STOP_TIME = Duration.ofSeconds(10);
 
     /** The value of Debezium's {@code executor.shutdown.timeout.ms}. */
-    private static final Duration DEBEZIUMS_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration DEBEZIUM_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     @Test
     void stopsBeforeStartOnStandbyAndWhileResuming(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        EngineFixture never = new EngineFixture(stack);
-        assertShortStop(never);
+        EngineFixture unstarted = new EngineFixture(stack);
+        assertStopsQuickly(unstarted);
         // start() returns once Debezium is started, before the first row or heartbeat.
-        EngineFixture searching = new EngineFixture(stack).started();
-        try (EngineFixture holder = searching;
+        EngineFixture resuming = new EngineFixture(stack).started();
+        try (EngineFixture holder = resuming;
                 EngineFixture standby = new EngineFixture(stack).started()) {
             assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
-            assertShortStop(standby);
+            assertStopsQuickly(standby);
             assertThat(holder.engine.health().state()).isIn(Health.State.STARTING, Health.State.READY);
         }
-        EngineFixture again = new EngineFixture(stack).started();
-        assertThat(again.engine.health().state()).isEqualTo(Health.State.STARTING);
-        assertShortStop(again);
+        EngineFixture restarted = new EngineFixture(stack).started();
+        assertThat(restarted.engine.health().state()).isEqualTo(Health.State.STARTING);
+        assertStopsQuickly(restarted);
     }
 
     @Test
@@ -56,28 +56,28 @@ class StopTest {
             EngineFixture streaming = new EngineFixture(stack, config).started();
             streaming.awaitState(Health.State.READY);
             proxy.silence();
-            assertShortStop(streaming);
+            assertStopsQuickly(streaming);
             proxy.resume();
             proxy.cutAll();
 
-            EngineFixture searching = new EngineFixture(stack, config).started();
+            EngineFixture resuming = new EngineFixture(stack, config).started();
             proxy.silence();
-            assertShortStop(searching);
+            assertStopsQuickly(resuming);
 
             // The database is unresponsive from the first connection attempt.
             EngineFixture starting = new EngineFixture(stack, config);
             Thread starter = new Thread(starting.engine::start);
             starter.start();
             await().until(() -> starting.engine.health().state() == Health.State.STARTING);
-            assertShortStop(starting);
+            assertStopsQuickly(starting);
             starter.join();
             proxy.resume();
             proxy.refuse();
 
-            EngineFixture between = new EngineFixture(stack, config).started();
-            between.awaitState(Health.State.WAITING);
-            assertThat(between.engine.health().detail()).contains("the database");
-            assertShortStop(between);
+            EngineFixture backingOff = new EngineFixture(stack, config).started();
+            backingOff.awaitState(Health.State.WAITING);
+            assertThat(backingOff.engine.health().detail()).contains("the database");
+            assertStopsQuickly(backingOff);
         }
     }
 
@@ -88,10 +88,10 @@ class StopTest {
         inBatch.awaitState(Health.State.READY);
         stack.kafka().stop();
         awaitBatch(stack);
-        assertShortStop(inBatch);
+        assertStopsQuickly(inBatch);
         EngineFixture starting = new EngineFixture(stack).started();
         assertThat(starting.engine.health().state()).isEqualTo(Health.State.WAITING);
-        assertShortStop(starting);
+        assertStopsQuickly(starting);
         stack.kafka().start();
     }
 
@@ -108,12 +108,12 @@ class StopTest {
             inBatch.awaitState(Health.State.READY);
             proxy.silence();
             awaitBatch(stack);
-            assertShortStop(inBatch);
+            assertStopsQuickly(inBatch);
             EngineFixture starting = new EngineFixture(stack, config);
             Thread starter = new Thread(starting.engine::start);
             starter.start();
-            await().atMost(EngineFixture.PATIENCE).until(() -> starting.gauge("lease.held") == 1);
-            assertShortStop(starting);
+            await().atMost(EngineFixture.TIMEOUT).until(() -> starting.gauge("lease.held") == 1);
+            assertStopsQuickly(starting);
             starter.join();
             proxy.resume();
         }
@@ -131,13 +131,13 @@ class StopTest {
                 stack.bootstrapServers(),
                 TableNames.DEFAULT,
                 64);
-        EngineFixture flowing = new EngineFixture(stack, config).started();
-        flowing.awaitState(Health.State.READY);
-        await().pollInterval(Duration.ofMillis(1)).until(StopTest::readerWaitsForRoom);
-        assertThat(assertShortStop(flowing)).isLessThan(DEBEZIUMS_PATIENCE);
+        EngineFixture streaming = new EngineFixture(stack, config).started();
+        streaming.awaitState(Health.State.READY);
+        await().pollInterval(Duration.ofMillis(1)).until(StopTest::isReaderBlocked);
+        assertThat(assertStopsQuickly(streaming)).isLessThan(DEBEZIUM_SHUTDOWN_TIMEOUT);
     }
 
-    private static boolean readerWaitsForRoom() {
+    private static boolean isReaderBlocked() {
         return Thread.getAllStackTraces().values().stream()
                 .flatMap(Arrays::stream)
                 .anyMatch(frame -> frame.getClassName().endsWith(".ChangeQueue")
@@ -154,8 +154,8 @@ class StopTest {
             proxy.retarget(broker.port());
             TailraceConfig config = EngineFixture.config(
                     stack.namespace(), stack.database(), stack.postgres().port(), "127.0.0.1:" + proxy.port());
-            Duration shortSilence = Duration.ofSeconds(5);
-            try (EngineFixture fixture = new EngineFixture(stack, config, Clock.systemUTC(), shortSilence).started()) {
+            Duration stallTimeout = Duration.ofSeconds(5);
+            try (EngineFixture fixture = new EngineFixture(stack, config, Clock.systemUTC(), stallTimeout).started()) {
                 fixture.awaitState(Health.State.READY);
                 proxy.silence();
                 awaitBatch(stack);
@@ -163,10 +163,10 @@ class StopTest {
                 assertThat(fixture.gauge("heartbeat.age")).isGreaterThan(4);
                 assertThat(fixture.gauge("slot.unconfirmed")).isPositive();
                 proxy.resume();
-                assertThat(Witness.awaitRows(broker.bootstrapServers(), fixture.topics.rawEvents(), 1))
+                assertThat(StreamingTopicReader.awaitRows(broker.bootstrapServers(), fixture.topics.rawEvents(), 1))
                         .isEqualTo(1);
                 fixture.awaitState(Health.State.READY);
-                await().atMost(EngineFixture.PATIENCE).until(() -> fixture.gauge("heartbeat.age") < 5);
+                await().atMost(EngineFixture.TIMEOUT).until(() -> fixture.gauge("heartbeat.age") < 5);
             }
         }
     }
@@ -175,50 +175,50 @@ class StopTest {
     @Test
     void haltsProcessIfDebeziumDoesNotStop(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
-        StuckClock clock = new StuckClock();
+        BlockingClock clock = new BlockingClock();
         try (EngineFixture fixture = new EngineFixture(stack, EngineFixture.config(stack), clock).started()) {
             fixture.awaitState(Health.State.READY);
-            clock.stick();
+            clock.block();
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
-            await().atMost(EngineFixture.PATIENCE).until(clock::holdsSomebody);
-            long began = System.nanoTime();
+            await().atMost(EngineFixture.TIMEOUT).until(clock::hasBlockedThread);
+            long startNanos = System.nanoTime();
             fixture.close();
-            assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(SHORT);
-            assertThat(fixture.halts).hasPositiveValue();
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(MAX_STOP_TIME);
+            assertThat(fixture.haltCount).hasPositiveValue();
         } finally {
             clock.release();
         }
     }
 
     /** A clock that blocks Debezium's thread uninterruptibly in the middle of a batch. */
-    private static final class StuckClock extends Clock {
+    private static final class BlockingClock extends Clock {
 
-        private final CountDownLatch free = new CountDownLatch(1);
-        private final AtomicInteger held = new AtomicInteger();
-        private volatile boolean stuck;
+        private final CountDownLatch released = new CountDownLatch(1);
+        private final AtomicInteger blockedThreads = new AtomicInteger();
+        private volatile boolean blocking;
 
-        void stick() {
-            stuck = true;
+        void block() {
+            blocking = true;
         }
 
         void release() {
-            free.countDown();
+            released.countDown();
         }
 
-        boolean holdsSomebody() {
-            return held.get() > 0;
+        boolean hasBlockedThread() {
+            return blockedThreads.get() > 0;
         }
 
         @Override
         public Instant instant() {
             String thread = Thread.currentThread().getName();
-            if (stuck && !thread.equals("main") && !thread.startsWith("tailrace-watch-")) {
-                held.incrementAndGet();
+            if (blocking && !thread.equals("main") && !thread.startsWith("tailrace-watch-")) {
+                blockedThreads.incrementAndGet();
                 boolean interrupted = false;
-                while (free.getCount() > 0) {
+                while (released.getCount() > 0) {
                     try {
-                        free.await();
-                    } catch (InterruptedException deaf) {
+                        released.await();
+                    } catch (InterruptedException e) {
                         interrupted = true;
                     }
                 }
@@ -244,22 +244,22 @@ class StopTest {
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
         String end = EngineFixture.query(stack, "SELECT pg_current_wal_lsn()::text");
         await().alias("the server has sent the row to the engine")
-                .atMost(EngineFixture.PATIENCE)
+                .atMost(EngineFixture.TIMEOUT)
                 .until(() -> EngineFixture.query(
                                 stack, "SELECT bool_or(sent_lsn >= '%s') FROM pg_stat_replication".formatted(end))
                         .equals("t"));
     }
 
-    private static Duration assertShortStop(EngineFixture fixture) {
+    private static Duration assertStopsQuickly(EngineFixture fixture) {
         Health.State from = fixture.engine.health().state();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         fixture.close();
         fixture.close();
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        System.out.println("Stopped from " + from + ": " + took);
-        assertThat(took).isLessThan(SHORT);
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        System.out.println("Stopped from " + from + ": " + elapsed);
+        assertThat(elapsed).isLessThan(MAX_STOP_TIME);
         assertThat(fixture.engine.health().state()).isEqualTo(Health.State.STOPPED);
-        assertThat(fixture.halts).hasValue(0);
-        return took;
+        assertThat(fixture.haltCount).hasValue(0);
+        return elapsed;
     }
 }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.debezium.config.Configuration;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.engine.log.CommittedOffsets;
-import io.tailrace.engine.log.DebeziumSettings;
-import io.tailrace.engine.log.LogStream;
-import io.tailrace.engine.log.LogTask;
-import io.tailrace.engine.source.Position;
-import io.tailrace.engine.source.Preflight;
-import io.tailrace.engine.source.Source;
+import io.tailrace.engine.source.PreflightCheck;
 import io.tailrace.engine.source.SourceConnections;
-import io.tailrace.engine.source.SourceFacts;
+import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.SourceState;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.CommittedOffsetStore;
+import io.tailrace.engine.wal.DebeziumSettings;
+import io.tailrace.engine.wal.WalConnectorTask;
+import io.tailrace.engine.wal.WalStream;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.Properties;
@@ -29,21 +29,22 @@ class StreamStartTest {
     void failsOnChangedTimelineAndMissingOrRecreatedSlot(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
-        Source source = new Source(new SourceConnections(config.source()), Preflight.of(config));
-        SourceFacts facts = source.facts();
-        Position from = Position.seed(
+        SourceDatabase source = new SourceDatabase(new SourceConnections(config.source()), PreflightCheck.of(config));
+        SourceState facts = source.readState();
+        WalPosition from = WalPosition.initial(
                 facts.systemId(),
                 facts.timeline(),
                 config.slot(),
                 facts.slot().orElseThrow().confirmedLsn());
-        assertThat(failure(config, from.onTimeline(facts.timeline() + 1))).contains("on another timeline");
+        assertThat(streamUntilFailure(config, from.onTimeline(facts.timeline() + 1)))
+                .contains("on another timeline");
 
-        stack.execute(EngineFixture.dropSlot(config.slot()));
-        assertThat(failure(config, from)).startsWith("the stream has ended");
-        assertThat(source.facts().slot()).as("Debezium creates no slot").isEmpty();
+        stack.execute(EngineFixture.dropSlotSql(config.slot()));
+        assertThat(streamUntilFailure(config, from)).startsWith("the stream has ended");
+        assertThat(source.readState().slot()).as("Debezium creates no slot").isEmpty();
 
         stack.execute("SELECT pg_create_logical_replication_slot('" + config.slot() + "', 'pgoutput')");
-        assertThat(failure(config, from)).startsWith("the stream has ended");
+        assertThat(streamUntilFailure(config, from)).startsWith("the stream has ended");
     }
 
     @Test
@@ -55,7 +56,7 @@ class StreamStartTest {
                 stack.bootstrapServers());
         // The task alone: a whole run fails earlier, when Debezium validates its settings.
         Configuration settings = Configuration.from(settings(config));
-        LogTask task = new LogTask();
+        WalConnectorTask task = new WalConnectorTask();
         task.preStart(settings);
         assertThatThrownBy(() -> task.start(settings))
                 .isNotInstanceOf(RetriableException.class)
@@ -68,20 +69,20 @@ class StreamStartTest {
                 config.engine(),
                 config.slot(),
                 config.publication(),
-                CommittedOffsets.class.getName(),
+                CommittedOffsetStore.class.getName(),
                 "SELECT 1");
     }
 
-    private static String failure(TailraceConfig config, Position from) throws Exception {
+    private static String streamUntilFailure(TailraceConfig config, WalPosition from) throws Exception {
         Properties settings = settings(config);
 
-        LogStream stream = new LogStream(() -> from, settings, changes -> false);
+        WalStream stream = new WalStream(() -> from, settings, changes -> false);
         stream.start();
         try {
-            return Causes.describe(
-                    stream.ended().toCompletableFuture().get(EngineFixture.PATIENCE.toSeconds(), TimeUnit.SECONDS));
+            return FailureMessages.describe(
+                    stream.ended().toCompletableFuture().get(EngineFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
         } finally {
-            stream.stop(EngineFixture.PATIENCE);
+            stream.stop(EngineFixture.TIMEOUT);
         }
     }
 }

@@ -35,10 +35,10 @@ class TableChangesTest {
     void ignoresUpdatesDeletesAndTruncatesWithoutWarnings(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm engine = EngineProcess.start(stack)) {
-            engine.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
+            engine.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('first.one')");
             String topic = stack.namespace() + ".raw.events";
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, topic);
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, topic);
             int linesBefore = engine.output().size();
             stack.execute(
                     // Cleanup must also be silent for rows that are written with triggers disabled.
@@ -57,13 +57,13 @@ class TableChangesTest {
                     "TRUNCATE tailrace.outbox, tailrace.internal_command",
                     "INSERT INTO tailrace.outbox (event_name) VALUES ('last.one')");
             String end = query(stack, "SELECT pg_current_wal_lsn()::text");
-            await().atMost(EngineFixture.PATIENCE)
+            await().atMost(EngineFixture.TIMEOUT)
                     .until(() -> query(
                                     stack,
                                     "SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots WHERE database = '%s'"
                                             .formatted(end, stack.database()))
                             .equals("t"));
-            assertThat(Witness.awaitRows(stack.bootstrapServers(), topic, CLEANED_ROWS + 3))
+            assertThat(StreamingTopicReader.awaitRows(stack.bootstrapServers(), topic, CLEANED_ROWS + 3))
                     .isEqualTo(CLEANED_ROWS + 3);
             assertThat(stack.reader().read(stack.namespace() + ".raw.commands")).hasSize(50);
             assertThat(engine.output().subList(linesBefore, engine.output().size()))
@@ -79,7 +79,7 @@ class TableChangesTest {
     void capturesWhilePartitionsAreAttachedAndDropped(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();
-                Rows rows = new Rows(stack)) {
+                BackgroundWriter rows = new BackgroundWriter(stack)) {
             fixture.awaitState(Health.State.READY);
             rows.awaitMore(50);
             try (Connection connection = stack.connect()) {
@@ -98,7 +98,7 @@ class TableChangesTest {
                             + " ADD COLUMN event_name text NOT NULL, ADD COLUMN ordering_key text, ADD COLUMN content_type text,"
                             + " ADD COLUMN tenant_id text, ADD COLUMN user_id text, ADD COLUMN user_roles text,"
                             + " ADD COLUMN correlation_id text, ADD COLUMN causation_id text, ADD COLUMN traceparent text",
-                    checksOf("attached"),
+                    copyChecksSql("attached"),
                     "ALTER TABLE tailrace.outbox ATTACH PARTITION tailrace.attached FOR VALUES FROM ('2000-01-01') TO ('2001-01-01')",
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, occurred_at) VALUES ('old.row', 'old', '{\"n\" : 1}', '2000-05-05')",
                     // Inserts directly into the partition, as a bulk loader does.
@@ -114,14 +114,14 @@ class TableChangesTest {
             rows.awaitMore(50);
             int written = rows.stop();
             List<ConsumerRecord<byte[], byte[]>> read =
-                    stack.reader().awaitCount(written + 3, EngineFixture.PATIENCE, fixture.topics.rawEvents());
-            assertThat(read.stream().filter(each -> header(each, "ce_type").equals("flowing.row")))
-                    .extracting(each -> TopicReader.text(each.value()))
+                    stack.reader().awaitCount(written + 3, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+            assertThat(read.stream().filter(record -> header(record, "ce_type").equals("flowing.row")))
+                    .extracting(record -> TopicReader.text(record.value()))
                     .doesNotHaveDuplicates()
                     .hasSize(written);
-            assertThat(read.stream().filter(each -> !header(each, "ce_type").equals("flowing.row")))
-                    .extracting(each -> header(each, "ce_type") + " " + header(each, "ce_partitionkey") + " "
-                            + TopicReader.text(each.value()))
+            assertThat(read.stream().filter(record -> !header(record, "ce_type").equals("flowing.row")))
+                    .extracting(record -> header(record, "ce_type") + " " + header(record, "ce_partitionkey") + " "
+                            + TopicReader.text(record.value()))
                     .containsExactlyInAnyOrder(
                             "old.row old {\"n\" : 1}", "old.direct old null", "future.row null null");
         }
@@ -133,11 +133,11 @@ class TableChangesTest {
         try (EngineFixture first = new EngineFixture(stack).started()) {
             first.awaitState(Health.State.READY);
             insert(stack, "under.way", "0");
-            first.record(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000000");
+            first.awaitRecord(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000000");
             // Alters the table while the engine streams.
             stack.execute("ALTER TABLE tailrace.outbox ADD COLUMN note text NOT NULL DEFAULT 'noted'");
             insert(stack, "under.way", "1");
-            first.record(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000001");
+            first.awaitRecord(first.topics.rawEvents(), "0190b7a0-0000-7000-8000-000000000001");
         }
         insert(stack, "old.row", "2");
         String publication = query(stack, "SELECT publication FROM tailrace.source");
@@ -159,10 +159,10 @@ class TableChangesTest {
         insert(stack, "last.row", "4");
         try (EngineFixture second = new EngineFixture(stack).started()) {
             List<ConsumerRecord<byte[], byte[]>> read =
-                    stack.reader().awaitCount(5, EngineFixture.PATIENCE, second.topics.rawEvents());
+                    stack.reader().awaitCount(5, EngineFixture.TIMEOUT, second.topics.rawEvents());
             assertThat(read)
-                    .extracting(each -> header(each, "ce_type") + " " + header(each, "ce_eventversion") + " "
-                            + header(each, "ce_userid") + " " + TopicReader.text(each.value()))
+                    .extracting(record -> header(record, "ce_type") + " " + header(record, "ce_eventversion") + " "
+                            + header(record, "ce_userid") + " " + TopicReader.text(record.value()))
                     .containsExactlyInAnyOrder(
                             "under.way 7 anna {\"n\":  0}",
                             "under.way 7 anna {\"n\":  1}",
@@ -179,7 +179,7 @@ class TableChangesTest {
     }
 
     /** Returns SQL that copies the outbox's check constraints, which a partition needs before it is attached. */
-    private static String checksOf(String table) {
+    private static String copyChecksSql(String table) {
         return """
                 DO $$ DECLARE c record; BEGIN
                     FOR c IN SELECT conname, pg_get_constraintdef(oid) AS def FROM pg_constraint
@@ -198,7 +198,7 @@ class TableChangesTest {
     }
 
     /** Inserts rows in the background, one per transaction, until stopped. */
-    private static final class Rows implements AutoCloseable {
+    private static final class BackgroundWriter implements AutoCloseable {
 
         private final Stack stack;
         private final AtomicInteger written = new AtomicInteger();
@@ -206,16 +206,16 @@ class TableChangesTest {
         private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         private final Thread writer = new Thread(this::write, "rows");
 
-        Rows(Stack stack) {
+        BackgroundWriter(Stack stack) {
             this.stack = stack;
             writer.start();
         }
 
         void awaitMore(int rows) {
-            int enough = written.get() + rows;
-            await().atMost(EngineFixture.PATIENCE)
+            int target = written.get() + rows;
+            await().atMost(EngineFixture.TIMEOUT)
                     .failFast("the writer has failed", () -> failure.get() != null)
-                    .until(() -> written.get() >= enough);
+                    .until(() -> written.get() >= target);
         }
 
         /** Returns the number of inserted rows. */

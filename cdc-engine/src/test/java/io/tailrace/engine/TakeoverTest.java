@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.Health;
-import io.tailrace.engine.source.Lease;
+import io.tailrace.engine.source.SlotLease;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Test;
 class TakeoverTest {
 
     /** Measured after SIGKILL: 2 to 10 s on two cores at load averages of 13 to 30. */
-    private static final Duration AFTER_A_KILL = Duration.ofSeconds(10);
+    private static final Duration MAX_TAKEOVER_AFTER_KILL = Duration.ofSeconds(10);
 
     /** The lease of an unresponsive holder must expire first. */
-    private static final Duration AFTER_A_SILENCE = Lease.IDLE_LIMIT.plus(AFTER_A_KILL);
+    private static final Duration MAX_TAKEOVER_AFTER_PAUSE = SlotLease.IDLE_TIMEOUT.plus(MAX_TAKEOVER_AFTER_KILL);
 
     @Test
     void oneOfTwoStandbysTakesOverAfterKill(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String topic = stack.namespace() + ".raw.events";
         try (ChildJvm holder = EngineProcess.start(stack)) {
-            holder.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
+            holder.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
             try (ChildJvm child = EngineProcess.start(stack);
                     EngineFixture standby = new EngineFixture(stack).started()) {
-                child.awaitLine("Ready to take over", EngineFixture.PATIENCE);
+                child.awaitLine("Ready to take over", EngineFixture.TIMEOUT);
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 assertThat(standby.gauge("lease.held")).isZero();
                 assertThat(standby.gauge("heartbeat.age"))
@@ -43,20 +43,20 @@ class TakeoverTest {
                 holder.kill();
                 long killed = System.nanoTime();
                 stack.execute(insert("after.death", 1));
-                assertThat(stack.reader().awaitCount(5_001, EngineFixture.PATIENCE, topic))
+                assertThat(stack.reader().awaitCount(5_001, EngineFixture.TIMEOUT, topic))
                         .hasSize(5_001);
-                Duration took = Duration.ofNanos(System.nanoTime() - killed);
-                System.out.println("Takeover after kill -9: " + took);
-                assertThat(took)
+                Duration elapsed = Duration.ofNanos(System.nanoTime() - killed);
+                System.out.println("Takeover after kill -9: " + elapsed);
+                assertThat(elapsed)
                         .as(() -> "steps of the other process: "
                                 + child.output().stream()
                                         .filter(line ->
                                                 line.contains("STARTING") || line.contains("Engine startup completed"))
                                         .toList())
-                        .isLessThan(AFTER_A_KILL);
+                        .isLessThan(MAX_TAKEOVER_AFTER_KILL);
 
-                boolean here = standby.engine.health().state() != Health.State.STANDBY;
-                if (here) {
+                boolean localTookOver = standby.engine.health().state() != Health.State.STANDBY;
+                if (localTookOver) {
                     standby.awaitState(Health.State.READY);
                     assertThat(child.output()).noneMatch(line -> line.contains(EngineProcess.READY));
                     assertThat(standby.registry
@@ -64,11 +64,11 @@ class TakeoverTest {
                                     .timers())
                             .allSatisfy(step -> assertThat(step.count()).isPositive());
                 } else {
-                    child.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
+                    child.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
                     assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 }
                 stack.execute(insert("after.all", 1));
-                assertThat(Witness.awaitRows(stack.bootstrapServers(), topic, 5_002))
+                assertThat(StreamingTopicReader.awaitRows(stack.bootstrapServers(), topic, 5_002))
                         .isEqualTo(5_002);
             }
         }
@@ -78,11 +78,11 @@ class TakeoverTest {
     void standbyTakesOverFromPausedHolderWithoutDuplicates(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm holder = EngineProcess.start(stack)) {
-            holder.awaitLine(EngineProcess.READY, EngineFixture.PATIENCE);
+            holder.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
             try (EngineFixture standby = new EngineFixture(stack).started()) {
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 stack.execute(insert("with.standby", 1));
-                stack.reader().awaitCount(1, EngineFixture.PATIENCE, standby.topics.rawEvents());
+                stack.reader().awaitCount(1, EngineFixture.TIMEOUT, standby.topics.rawEvents());
                 assertThat(holder.output())
                         .as("the holder was never disturbed")
                         .noneMatch(line -> line.contains("WAITING"));
@@ -91,14 +91,14 @@ class TakeoverTest {
                 holder.pause();
                 long paused = System.nanoTime();
                 stack.execute(insert("while.paused", 1));
-                stack.reader().awaitCount(2, EngineFixture.PATIENCE, standby.topics.rawEvents());
-                Duration took = Duration.ofNanos(System.nanoTime() - paused);
-                System.out.println("Takeover after SIGSTOP: " + took);
-                assertThat(took).isLessThan(AFTER_A_SILENCE);
+                stack.reader().awaitCount(2, EngineFixture.TIMEOUT, standby.topics.rawEvents());
+                Duration elapsed = Duration.ofNanos(System.nanoTime() - paused);
+                System.out.println("Takeover after SIGSTOP: " + elapsed);
+                assertThat(elapsed).isLessThan(MAX_TAKEOVER_AFTER_PAUSE);
 
                 // The previous holder resumes and becomes a standby without publishing its buffered rows.
                 holder.resume();
-                holder.awaitLine("engine is STANDBY", EngineFixture.PATIENCE);
+                holder.awaitLine("engine is STANDBY", EngineFixture.TIMEOUT);
                 stack.execute(insert("after.all", 1));
                 assertThat(types(stack, standby, 3))
                         .containsExactlyInAnyOrder("with.standby", "while.paused", "after.all");
@@ -125,13 +125,13 @@ class TakeoverTest {
             proxy.abandonAll();
             long cut = System.nanoTime();
             stack.execute(insert("after.cut", 1));
-            await().atMost(EngineFixture.PATIENCE)
+            await().atMost(EngineFixture.TIMEOUT)
                     .until(() -> fixture.engine.health().state() != Health.State.READY);
             assertThat(EngineFixture.query(stack, walsender))
                     .as("the old walsender still exists")
                     .isEqualTo(before);
-            stack.reader().awaitCount(1, EngineFixture.PATIENCE, fixture.topics.rawEvents());
-            assertThat(Duration.ofNanos(System.nanoTime() - cut)).isLessThan(AFTER_A_SILENCE);
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+            assertThat(Duration.ofNanos(System.nanoTime() - cut)).isLessThan(MAX_TAKEOVER_AFTER_PAUSE);
             assertThat(EngineFixture.query(stack, walsender)).isNotEqualTo(before);
             fixture.awaitState(Health.State.READY);
         }
@@ -150,7 +150,7 @@ class TakeoverTest {
                                     stack.postgres().port(),
                                     "127.0.0.1:1"))
                     .started()) {
-                await().atMost(EngineFixture.PATIENCE)
+                await().atMost(EngineFixture.TIMEOUT)
                         .until(() -> standby.engine.health().detail().contains("could not take over"));
                 assertThat(standby.engine.health().isAvailable()).isFalse();
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
@@ -164,7 +164,7 @@ class TakeoverTest {
     }
 
     private static List<String> types(Stack stack, EngineFixture fixture, int count) {
-        return stack.reader().awaitCount(count, EngineFixture.PATIENCE, fixture.topics.rawEvents()).stream()
+        return stack.reader().awaitCount(count, EngineFixture.TIMEOUT, fixture.topics.rawEvents()).stream()
                 .map(record -> EngineFixture.header(record, "ce_type"))
                 .toList();
     }

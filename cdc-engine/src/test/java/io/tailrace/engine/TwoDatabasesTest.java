@@ -40,7 +40,7 @@ class TwoDatabasesTest {
                 first.awaitState(Health.State.READY);
                 second.awaitState(Health.State.READY);
                 List<ConsumerRecord<byte[], byte[]>> records =
-                        stack.reader().awaitCount(2, EngineFixture.PATIENCE, first.topics.rawEvents());
+                        stack.reader().awaitCount(2, EngineFixture.TIMEOUT, first.topics.rawEvents());
                 assertThat(records)
                         .extracting(record ->
                                 EngineFixture.header(record, "ce_type") + EngineFixture.header(record, "ce_source"))

@@ -3,12 +3,12 @@ package io.tailrace.cli;
 import io.tailrace.cli.config.LocaleCharset;
 import io.tailrace.cli.demo.DemoVerb;
 import io.tailrace.cli.dev.DevVerb;
-import io.tailrace.cli.output.Called;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Logging;
+import io.tailrace.cli.output.CliLogging;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.StandardOutput;
 import io.tailrace.cli.output.UsageError;
-import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.CommandsVerbs;
 import io.tailrace.cli.verbs.ConfigVerbs;
 import io.tailrace.cli.verbs.DbVerbs;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
             "Delivers events and commands from PostgreSQL to Kafka and to handlers, exactly once and in order.",
             ""
         },
-        versionProvider = Tailrace.Version.class,
+        versionProvider = Tailrace.VersionProvider.class,
         subcommands = {
             DemoVerb.class,
             ProveVerbs.class,
@@ -76,23 +76,23 @@ final class Tailrace extends Verb {
     private static final int HELP_WIDTH = 120;
 
     /** Verbs that keep Kafka client logging enabled. */
-    private static final Set<String> RUN_FOR_LONG = Set.of("run", "dev", "demo");
+    private static final Set<String> LONG_RUNNING_VERBS = Set.of("run", "dev", "demo");
 
     public static void main(String[] arguments) {
         // Some locales format numbers with digits and separators that SQL and scripts cannot parse.
         Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
         StandardOutput out = new StandardOutput();
         int code = commandLine().setOut(out.writer()).execute(arguments);
-        Lifetime.exit(out.isWritten() ? code : Math.max(code, Exit.FAILED));
+        GracefulShutdown.exit(out.tryFlush() ? code : Math.max(code, ExitCodes.FAILED));
     }
 
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new Tailrace());
-        line.setCommandName(Called.name());
+        line.setCommandName(ProgramName.get());
         completeHelp(line);
-        return line.registerConverter(UUID.class, Tailrace::rowId)
-                .setParameterExceptionHandler(new Failures())
-                .setExecutionExceptionHandler(new Failures())
+        return line.registerConverter(UUID.class, Tailrace::parseRowId)
+                .setParameterExceptionHandler(new CliErrorHandler())
+                .setExecutionExceptionHandler(new CliErrorHandler())
                 .setExecutionStrategy(Tailrace::execute)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpWidth(HELP_WIDTH);
@@ -104,14 +104,14 @@ final class Tailrace extends Verb {
         if (help.footer().length > 0 && help.footer()[0].startsWith("  tailrace ")) {
             help.footerHeading("%nExamples:%n");
         }
-        help.footer(Arrays.stream(help.footer()).map(Called::in).toArray(String[]::new));
+        help.footer(Arrays.stream(help.footer()).map(ProgramName::substitute).toArray(String[]::new));
         line.getSubcommands().values().stream().distinct().forEach(Tailrace::completeHelp);
     }
 
-    private static UUID rowId(String text) {
+    private static UUID parseRowId(String text) {
         try {
             return UUID.fromString(text);
-        } catch (IllegalArgumentException notOne) {
+        } catch (IllegalArgumentException e) {
             throw new CommandLine.TypeConversionException("'" + text + "' is not a row id (a UUID)");
         }
     }
@@ -120,10 +120,10 @@ final class Tailrace extends Verb {
         if (parsed.originalArgs().stream().anyMatch(LocaleCharset::isLossy)) {
             throw new UsageError("an argument " + LocaleCharset.ADVICE);
         }
-        boolean runsForLong = parsed.hasSubcommand()
-                && RUN_FOR_LONG.contains(parsed.subcommand().commandSpec().name());
-        if (!runsForLong) {
-            Logging.withoutKafkaClients();
+        boolean isLongRunning = parsed.hasSubcommand()
+                && LONG_RUNNING_VERBS.contains(parsed.subcommand().commandSpec().name());
+        if (!isLongRunning) {
+            CliLogging.silenceKafkaClients();
         }
         return new CommandLine.RunLast().execute(parsed);
     }
@@ -134,7 +134,7 @@ final class Tailrace extends Verb {
     }
 
     /** Reads the version from the jar's manifest. */
-    static final class Version implements IVersionProvider {
+    static final class VersionProvider implements IVersionProvider {
         @Override
         public String[] getVersion() {
             String version = Tailrace.class.getPackage().getImplementationVersion();

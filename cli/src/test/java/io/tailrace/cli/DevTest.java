@@ -2,11 +2,11 @@ package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.ReleasedSurface;
@@ -28,33 +28,33 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code tailrace dev} end to end: inserts rows with SQL, operates on them with verbs, and restarts the process. */
 class DevTest {
 
-    private static final Duration START = Duration.ofSeconds(90);
-    private static final Duration SOON = Duration.ofSeconds(30);
-    private static final Duration STOP = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     @TempDir
     Path data;
 
     @Test
     void verbsWorkAndDataSurvivesRestart() throws Exception {
-        try (ChildJvm dev = dev()) {
-            dev.awaitLine("Ctrl-C stops it.", START);
+        try (ChildJvm dev = startDev()) {
+            dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             insert("sales.order-placed", "{\"n\": 1}");
             insert("not a name", "{\"n\": 2}");
-            String dead = awaitDeadLetter();
-            replayBeforeTheFixEndsHereAgain(dead);
-            everyListPrints();
-            scriptsFindWhatWasReleased(dead);
+            String deadLetterId = awaitDeadLetter();
+            assertUnfixedReplayFailsAgain(deadLetterId);
+            assertListOutput();
+            assertReleasedJsonFields(deadLetterId);
             dev.terminate();
-            dev.awaitExit(STOP);
+            dev.awaitExit(STOP_TIMEOUT);
         }
-        try (ChildJvm dev = dev()) {
-            dev.awaitLine("Ctrl-C stops it.", START);
+        try (ChildJvm dev = startDev()) {
+            dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             insert("sales.order-placed", "{\"n\": 3}");
-            TopicReader.on(config().kafka().bootstrapServers()).awaitCount(2, SOON, "dev.events.sales");
+            TopicReader.on(config().kafka().bootstrapServers()).awaitCount(2, TIMEOUT, "dev.events.sales");
             assertThat(awaitDeadLetter()).isNotEmpty();
             dev.terminate();
-            dev.awaitExit(STOP);
+            dev.awaitExit(STOP_TIMEOUT);
         }
     }
 
@@ -65,63 +65,64 @@ class DevTest {
                 .heap("768m")
                 .arguments("dev", "--no-executor", "--data", data.toString())
                 .start()) {
-            dev.awaitLine("Ctrl-C stops it.", START);
+            dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             assertThat(dev.output())
                     .anyMatch(line -> line.contains("Every user of this machine"))
                     .noneMatch(line -> line.contains("Handlers: "));
 
             execute("DROP PUBLICATION " + config().slot());
             insert("sales.order-placed", "{}");
-            dev.awaitLine("PostgreSQL and Kafka keep running", START);
+            dev.awaitLine("PostgreSQL and Kafka keep running", START_TIMEOUT);
 
             execute("SELECT 1");
-            assertThat(verb("dlq", "list").exit()).isZero();
+            assertThat(runVerb("dlq", "list").exitCode()).isZero();
             dev.terminate();
-            assertThat(dev.awaitExit(SOON)).isEqualTo(Exit.FAILED);
+            assertThat(dev.awaitExit(TIMEOUT)).isEqualTo(ExitCodes.FAILED);
         }
     }
 
-    private void replayBeforeTheFixEndsHereAgain(String dead) {
-        Ran dry = verb("dlq", "replay", "--id", " " + dead + " ,", "--dry-run");
-        assertThat(dry.exit()).isZero();
+    private void assertUnfixedReplayFailsAgain(String deadLetterId) {
+        CliResult dry = runVerb("dlq", "replay", "--id", " " + deadLetterId + " ,", "--dry-run");
+        assertThat(dry.exitCode()).isZero();
         assertThat(dry.out()).contains("would-replay");
-        Ran replay = verb("dlq", "replay", "--id", dead, "-o", "json");
-        assertThat(replay.exit()).isZero();
+        CliResult replay = runVerb("dlq", "replay", "--id", deadLetterId, "-o", "json");
+        assertThat(replay.exitCode()).isZero();
         assertThat(replay.out()).contains("\"outcome\" : \"replayed\"");
         Awaitility.await()
-                .atMost(SOON)
-                .untilAsserted(
-                        () -> assertThat(verb("dlq", "show", dead, "-o", "json").out())
-                                .contains("\"replays\" : 1")
-                                .doesNotContain("\"n\\\": 2"));
-        assertThat(verb("subscriptions", "forget", "former").out()).contains("forgotten");
-        assertThat(verb("dlq", "show", dead).out()).contains(dead + "~");
-        assertThat(verb("dlq", "show", dead, "--payload").out()).contains("{\"n\": 2}");
+                .atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(runVerb("dlq", "show", deadLetterId, "-o", "json")
+                                .out())
+                        .contains("\"replays\" : 1")
+                        .doesNotContain("\"n\\\": 2"));
+        assertThat(runVerb("subscriptions", "forget", "former").out()).contains("forgotten");
+        assertThat(runVerb("dlq", "show", deadLetterId).out()).contains(deadLetterId + "~");
+        assertThat(runVerb("dlq", "show", deadLetterId, "--payload").out()).contains("{\"n\": 2}");
     }
 
-    private void everyListPrints() {
-        assertThat(verb("dlq", "list", "--of", "commands", "-o", "json").out()).isEqualTo("[]\n");
-        assertThat(verb("commands", "list", "-o", "json").out()).isEqualTo("[]\n");
-        assertThat(verb("commands", "count").out()).contains("pending    0");
-        assertThat(verb("db", "check", "-o", "json").out()).isEqualTo("[]\n");
-        Ran status = verb("status", "-o", "json");
-        assertThat(status.exit()).as(status.out()).isZero();
+    private void assertListOutput() {
+        assertThat(runVerb("dlq", "list", "--of", "commands", "-o", "json").out())
+                .isEqualTo("[]\n");
+        assertThat(runVerb("commands", "list", "-o", "json").out()).isEqualTo("[]\n");
+        assertThat(runVerb("commands", "count").out()).contains("pending    0");
+        assertThat(runVerb("db", "check", "-o", "json").out()).isEqualTo("[]\n");
+        CliResult status = runVerb("status", "-o", "json");
+        assertThat(status.exitCode()).as(status.out()).isZero();
         assertThat(status.out()).contains("\"active\" : true", "\"name-invalid\" : 1");
     }
 
-    private void scriptsFindWhatWasReleased(String dead) throws Exception {
+    private void assertReleasedJsonFields(String deadLetterId) throws Exception {
         String command = "0190b7a0-0000-7000-8000-000000000001";
         execute("INSERT INTO tailrace.internal_command (id, command_name, run_at) VALUES ('" + command
                 + "', 'later', now() + interval '1 day')");
-        Path wrong = Files.writeString(data.resolve("wrong.yml"), "namespace: 1\n");
+        Path invalidConfig = Files.writeString(data.resolve("wrong.yml"), "namespace: 1\n");
         JsonFields fields = new JsonFields();
         for (String verb : List.of(
                 "status",
                 "dlq list",
-                "dlq show " + dead,
-                "dlq replay --dry-run --id " + dead,
-                "dlq skip --dry-run " + dead,
-                "dlq discard --dry-run " + dead,
+                "dlq show " + deadLetterId,
+                "dlq replay --dry-run --id " + deadLetterId,
+                "dlq skip --dry-run " + deadLetterId,
+                "dlq discard --dry-run " + deadLetterId,
                 "commands count",
                 "commands list",
                 "commands show " + command,
@@ -135,20 +136,20 @@ class DevTest {
                 "commands purge --dry-run --older-than 1d",
                 "routes explain sales.order-placed")) {
             String name = verb.replaceAll("^(\\S+ ?[a-z-]*).*", "$1").strip();
-            fields.add(name, verb((verb + " -o json").split(" ")));
+            fields.add(name, runVerb((verb + " -o json").split(" ")));
         }
-        fields.add("config check", CommandLines.tailrace("config", "check", "-o", "json", "-c", wrong.toString()));
-        ReleasedSurface.of("json").holds(fields.lines());
+        fields.add("config check", CliRunner.tailrace("config", "check", "-o", "json", "-c", invalidConfig.toString()));
+        ReleasedSurface.of("json").assertCompatible(fields.lines());
     }
 
     private String awaitDeadLetter() {
         Pattern id = Pattern.compile("\"id\" : \"([^\"]+)\"");
         return Awaitility.await()
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .until(
                         () -> {
-                            Matcher found =
-                                    id.matcher(verb("dlq", "list", "-o", "json").out());
+                            Matcher found = id.matcher(
+                                    runVerb("dlq", "list", "-o", "json").out());
                             return found.find() ? found.group(1) : "";
                         },
                         found -> !found.isEmpty());
@@ -161,24 +162,24 @@ class DevTest {
 
     private void execute(String sql) throws SQLException {
         try (Connection connection =
-                        Sessions.of(config().source(), Purpose.SCHEMA).open();
+                        Sessions.of(config().source(), SessionPurpose.SCHEMA).open();
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
     }
 
-    private Ran verb(String... arguments) {
+    private CliResult runVerb(String... arguments) {
         String[] all = java.util.Arrays.copyOf(arguments, arguments.length + 2);
         all[arguments.length] = "--config";
         all[arguments.length + 1] = data.resolve("tailrace.yml").toString();
-        return CommandLines.tailrace(all);
+        return CliRunner.tailrace(all);
     }
 
     private TailraceConfig config() {
         return ConfigFile.read(data.resolve("tailrace.yml"));
     }
 
-    private ChildJvm dev() {
+    private ChildJvm startDev() {
         return ChildJvm.of(Tailrace.class)
                 .heap("768m")
                 .arguments("dev", "--data", data.toString())

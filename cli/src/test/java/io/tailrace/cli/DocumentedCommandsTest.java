@@ -32,7 +32,7 @@ import picocli.CommandLine.ParameterException;
 @RealParts
 class DocumentedCommandsTest {
 
-    private static final Path TOP = top();
+    private static final Path PROJECT_ROOT = findProjectRoot();
 
     /** Matches a command on its own line, with an optional leading variable assignment. */
     private static final Pattern LINE = Pattern.compile("(?m)^(?:[A-Z_]+=\\S+ )?(?:\\./)?tailrace (.+)$");
@@ -49,7 +49,7 @@ class DocumentedCommandsTest {
 
     private static final CommandLine PARSER = Tailrace.commandLine();
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;
@@ -58,8 +58,8 @@ class DocumentedCommandsTest {
     @Test
     void everySqlExampleRuns(Stack stack) throws Exception {
         run(stack, "db migrate --grant-to shop_app --partition-outbox");
-        String publication = value(stack, "SELECT quote_ident(pubname) FROM pg_publication");
-        String columns = value(
+        String publication = queryString(stack, "SELECT quote_ident(pubname) FROM pg_publication");
+        String columns = queryString(
                 stack, "SELECT array_to_string(attnames, ',') FROM pg_publication_tables WHERE tablename = 'outbox'");
         for (Path page : documents()) {
             if (page.endsWith("rights.md")) {
@@ -101,18 +101,18 @@ class DocumentedCommandsTest {
                 .heap("512m")
                 .arguments("run", "--config", config(stack))
                 .start()) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> stack.topics().contains(stack.namespace() + ".events.sales"));
-            stack.reader().awaitCount(1, PATIENCE, stack.namespace() + ".events.sales");
-            stack.reader().awaitCount(1, PATIENCE, stack.namespace() + ".events.dlq");
+            stack.reader().awaitCount(1, TIMEOUT, stack.namespace() + ".events.sales");
+            stack.reader().awaitCount(1, TIMEOUT, stack.namespace() + ".events.dlq");
             for (String command : commands) {
                 run(stack, command);
             }
             parts.terminate();
-            parts.awaitExit(PATIENCE);
+            parts.awaitExit(TIMEOUT);
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(
                         () -> stack.execute(
@@ -132,7 +132,8 @@ class DocumentedCommandsTest {
                     .flatMap(pattern -> pattern.matcher(text).results())
                     .map(match -> match.group(1))
                     .toList()) {
-                problem(words(command)).ifPresent(said -> problems.add(document + ": " + command + ": " + said));
+                parseError(splitArguments(command))
+                        .ifPresent(error -> problems.add(document + ": " + command + ": " + error));
                 found++;
             }
         }
@@ -144,27 +145,30 @@ class DocumentedCommandsTest {
     @Test
     void everyComposeServiceCommandParses() throws IOException {
         JsonNode services = new YAMLMapper()
-                .readTree(TOP.resolve("docker-compose.yml").toFile())
+                .readTree(PROJECT_ROOT.resolve("docker-compose.yml").toFile())
                 .get("services");
         for (String service : List.of("migrate", "engine", "router", "executor")) {
             List<String> command = StreamSupport.stream(
                             services.get(service).get("command").spliterator(), false)
                     .map(JsonNode::asText)
                     .toList();
-            assertThat(problem(command)).as(service).isEmpty();
+            assertThat(parseError(command)).as(service).isEmpty();
         }
     }
 
     @Test
     void dockerfileNamesMainClass() throws IOException {
-        assertThat(Files.readString(TOP.resolve("Dockerfile"))).contains("\"" + Tailrace.class.getName() + "\"");
+        assertThat(Files.readString(PROJECT_ROOT.resolve("Dockerfile")))
+                .contains("\"" + Tailrace.class.getName() + "\"");
     }
 
     private void run(Stack stack, String command) throws IOException {
-        List<String> line = words(command.replace("shop_app", "postgres"));
+        List<String> line = splitArguments(command.replace("shop_app", "postgres"));
         line.addAll(List.of("--config", config(stack)));
-        var ran = CommandLines.tailrace(line.toArray(String[]::new));
-        assertThat(ran.exit()).as("%s%n%s%s", command, ran.out(), ran.err()).isZero();
+        var result = CliRunner.tailrace(line.toArray(String[]::new));
+        assertThat(result.exitCode())
+                .as("%s%n%s%s", command, result.out(), result.err())
+                .isZero();
     }
 
     private String config(Stack stack) throws IOException {
@@ -189,7 +193,7 @@ class DocumentedCommandsTest {
         return file.toString();
     }
 
-    private static String value(Stack stack, String query) throws SQLException {
+    private static String queryString(Stack stack, String query) throws SQLException {
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(query)) {
@@ -205,17 +209,17 @@ class DocumentedCommandsTest {
                 .toList();
     }
 
-    private static Optional<String> problem(List<String> words) {
+    private static Optional<String> parseError(List<String> words) {
         try {
             PARSER.parseArgs(words.toArray(String[]::new));
             return Optional.empty();
-        } catch (ParameterException notUnderstood) {
-            return Optional.of(String.valueOf(notUnderstood.getMessage()));
+        } catch (ParameterException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
     /** Splits a command as a shell would, up to a comment, redirection or next command. */
-    private static List<String> words(String command) {
+    private static List<String> splitArguments(String command) {
         List<String> words = new ArrayList<>();
         var matcher = WORD.matcher(command);
         while (matcher.find()) {
@@ -233,16 +237,17 @@ class DocumentedCommandsTest {
     }
 
     private static List<Path> documents() throws IOException {
-        List<Path> documents = new ArrayList<>(List.of(TOP.resolve("README.md"), TOP.resolve("CHANGELOG.md")));
+        List<Path> documents =
+                new ArrayList<>(List.of(PROJECT_ROOT.resolve("README.md"), PROJECT_ROOT.resolve("CHANGELOG.md")));
         for (String directory : List.of("docs", "connect-config", "deploy")) {
-            try (Stream<Path> files = Files.walk(TOP.resolve(directory))) {
+            try (Stream<Path> files = Files.walk(PROJECT_ROOT.resolve(directory))) {
                 files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(documents::add);
             }
         }
         return documents;
     }
 
-    private static Path top() {
+    private static Path findProjectRoot() {
         Path directory = Path.of("").toAbsolutePath();
         while (!Files.exists(directory.resolve("docker-compose.yml"))) {
             directory = directory.getParent();

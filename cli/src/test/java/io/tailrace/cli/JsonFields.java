@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.CliRunner.CliResult;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,10 +16,10 @@ final class JsonFields {
     private final Set<String> lines = new TreeSet<>();
 
     /** Adds the fields of one verb's output, and fails if there are none. */
-    void add(String verb, Ran ran) throws JsonProcessingException {
+    void add(String verb, CliResult result) throws JsonProcessingException {
         int before = lines.size();
-        add(verb + ": ", new ObjectMapper().readTree(ran.out()));
-        assertThat(lines.size()).as("fields of %s: %s", verb, ran).isGreaterThan(before);
+        add(verb + ": ", new ObjectMapper().readTree(result.out()));
+        assertThat(lines.size()).as("fields of %s: %s", verb, result).isGreaterThan(before);
     }
 
     Set<String> lines() {
@@ -31,13 +31,13 @@ final class JsonFields {
             node.forEach(element -> add(path + "[]", element));
         }
         node.properties().forEach(field -> {
-            String here = path + (path.endsWith(" ") ? "" : ".") + field.getKey();
-            lines.add(here);
+            String fieldPath = path + (path.endsWith(" ") ? "" : ".") + field.getKey();
+            lines.add(fieldPath);
             if (field.getValue().isValueNode() && !field.getValue().isNull()) {
-                lines.add(
-                        here + " is a " + field.getValue().getNodeType().name().toLowerCase(Locale.ROOT));
+                lines.add(fieldPath + " is a "
+                        + field.getValue().getNodeType().name().toLowerCase(Locale.ROOT));
             }
-            add(here, field.getValue());
+            add(fieldPath, field.getValue());
         });
     }
 }

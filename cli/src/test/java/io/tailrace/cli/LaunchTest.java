@@ -13,17 +13,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the shell functions of {@code launch.sh}. */
 class LaunchTest {
 
-    private static final String OURS = "-Xmx512m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError";
+    private static final String DEFAULT_OPTIONS = "-Xmx512m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError";
 
     @ParameterizedTest
     @CsvSource({
         "TAILRACE_JAVA_OPTS, -Xmx2g, -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError",
         "JAVA_TOOL_OPTIONS, -XX:MaxRAMPercentage=70, -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError",
         "JDK_JAVA_OPTIONS, -Da=b -XX:+UseG1GC, -Xmx512m -XX:+ExitOnOutOfMemoryError",
-        "TAILRACE_JAVA_OPTS, -Dsome.GC=-Xmx, " + OURS,
+        "TAILRACE_JAVA_OPTS, -Dsome.GC=-Xmx, " + DEFAULT_OPTIONS,
     })
-    void userJvmOptionsOverrideDefaults(String variable, String value, String left) throws Exception {
-        assertThat(shell(Map.of(variable, value), "not_replaced " + OURS)).isEqualTo(left);
+    void userJvmOptionsOverrideDefaults(String variable, String value, String expected) throws Exception {
+        assertThat(shell(Map.of(variable, value), "not_replaced " + DEFAULT_OPTIONS))
+                .isEqualTo(expected);
     }
 
     @Test

@@ -2,9 +2,9 @@ package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.ExitCodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import picocli.CommandLine;
 
 class TailraceTest {
 
-    private static final String GOOD = """
+    private static final String VALID_CONFIG = """
             namespace: shop
             source: {database: shop, user: app, password: s3cret, port: 1}
             kafka: {bootstrap-servers: "127.0.0.1:1"}
@@ -33,12 +33,12 @@ class TailraceTest {
     Path directory;
 
     static Stream<CommandLine> verbs() {
-        return all(Tailrace.commandLine());
+        return withSubcommands(Tailrace.commandLine());
     }
 
-    private static Stream<CommandLine> all(CommandLine line) {
+    private static Stream<CommandLine> withSubcommands(CommandLine line) {
         return Stream.concat(
-                Stream.of(line), line.getSubcommands().values().stream().flatMap(TailraceTest::all));
+                Stream.of(line), line.getSubcommands().values().stream().flatMap(TailraceTest::withSubcommands));
     }
 
     @ParameterizedTest
@@ -85,43 +85,44 @@ class TailraceTest {
                 "dlq list -o xml"
             })
     void invalidCommandLineExitsWithUsageCode(String line) {
-        Ran ran = CommandLines.tailrace(line.isEmpty() ? new String[0] : line.split(" "));
-        assertThat(ran.exit()).isEqualTo(Exit.USAGE);
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.err()).isNotEmpty();
+        CliResult result = CliRunner.tailrace(line.isEmpty() ? new String[0] : line.split(" "));
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.USAGE);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.err()).isNotEmpty();
     }
 
     @Test
     void configCheckReportsAllProblems() throws IOException {
-        Path file = file("namespace: shop\nsource:\n  prot: 5432\n  database: shop\n");
-        Ran ran = CommandLines.tailrace("config", "check", "-c", file.toString());
-        assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
-        assertThat(ran.err())
+        Path file = writeConfig("namespace: shop\nsource:\n  prot: 5432\n  database: shop\n");
+        CliResult result = CliRunner.tailrace("config", "check", "-c", file.toString());
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(result.err())
                 .contains(
                         "3 problems",
                         "line 3: source.prot: is not known; did you mean source.port?",
                         "  source.user: is missing",
                         "  kafka.bootstrap-servers: is missing");
-        Ran json = CommandLines.tailrace("config", "check", "-c", file.toString(), "-o", "json");
-        assertThat(json.exit()).isEqualTo(Exit.REFUSED);
+        CliResult json = CliRunner.tailrace("config", "check", "-c", file.toString(), "-o", "json");
+        assertThat(json.exitCode()).isEqualTo(ExitCodes.REFUSED);
         assertThat(json.out()).contains("\"key\" : \"source.prot\"", "\"line\" : 3");
     }
 
     @Test
     void configCheckAcceptsValidFileWithoutPrintingSecrets() throws IOException {
-        Ran ran =
-                CommandLines.tailrace("config", "check", "--config", file(GOOD).toString());
-        assertThat(ran.exit()).isZero();
-        assertThat(ran.out())
+        CliResult result = CliRunner.tailrace(
+                "config", "check", "--config", writeConfig(VALID_CONFIG).toString());
+        assertThat(result.exitCode()).isZero();
+        assertThat(result.out())
                 .contains("is good: namespace shop, source shop/shop")
                 .doesNotContain("s3cret");
     }
 
     @Test
     void reportsUnreachableDatabaseInOneLine() throws IOException {
-        Ran ran = CommandLines.tailrace("commands", "list", "-c", file(GOOD).toString());
-        assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.err())
+        CliResult result = CliRunner.tailrace(
+                "commands", "list", "-c", writeConfig(VALID_CONFIG).toString());
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(result.err())
                 .isEqualTo(
                         "PostgreSQL at localhost:1 (source.host, source.port in %s) does not answer. Is it running?%n"
                                 .formatted(directory.resolve("tailrace.yml")));
@@ -131,46 +132,47 @@ class TailraceTest {
     @ValueSource(strings = {"dlq list", "dlq show x", "dlq replay --all --of events"})
     void reportsUnreachableKafkaQuicklyInOneLine(String verb) throws IOException {
         List<String> line = new ArrayList<>(List.of(verb.split(" ")));
-        line.addAll(List.of("-c", file(GOOD).toString()));
-        Ran ran = Assertions.assertTimeout(
-                Duration.ofSeconds(20), () -> CommandLines.tailrace(line.toArray(String[]::new)));
-        assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.err())
+        line.addAll(List.of("-c", writeConfig(VALID_CONFIG).toString()));
+        CliResult result =
+                Assertions.assertTimeout(Duration.ofSeconds(20), () -> CliRunner.tailrace(line.toArray(String[]::new)));
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(result.err())
                 .isEqualTo("Kafka at 127.0.0.1:1 (kafka.bootstrap-servers in %s) does not answer. Is it running?%n"
                         .formatted(directory.resolve("tailrace.yml")));
     }
 
     @Test
     void statusReportsUnreadableValuesAsUnknown() throws IOException {
-        Ran ran = CommandLines.tailrace("status", "-c", file(GOOD).toString());
-        assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.out())
+        CliResult result =
+                CliRunner.tailrace("status", "-c", writeConfig(VALID_CONFIG).toString());
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(result.out())
                 .containsPattern("slot +unknown: PostgreSQL cannot be used")
                 .containsPattern("position +unknown: Kafka cannot be used")
                 .doesNotContain("none");
-        assertThat(ran.err().lines()).hasSize(2);
+        assertThat(result.err().lines()).hasSize(2);
     }
 
     @Test
     void reportsMissingConfigFile() {
-        Ran ran = CommandLines.tailrace(
-                "status", "-c", directory.resolve("nope.yml").toString());
-        assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
-        assertThat(ran.err()).contains("nope.yml: does not exist");
+        CliResult result =
+                CliRunner.tailrace("status", "-c", directory.resolve("nope.yml").toString());
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(result.err()).contains("nope.yml: does not exist");
     }
 
     @Test
     void suggestsClosestVerbOrOption() {
-        assertThat(CommandLines.tailrace("dlq", "lsit").err())
+        assertThat(CliRunner.tailrace("dlq", "lsit").err())
                 .isEqualTo("There is no verb 'lsit'. Did you mean 'list'?%nRun `tailrace dlq --help` for usage.%n"
                         .formatted());
-        assertThat(CommandLines.tailrace("dlq", "list", "--limt", "3").err())
+        assertThat(CliRunner.tailrace("dlq", "list", "--limt", "3").err())
                 .startsWith("There is no option '--limt'. Did you mean '--limit'")
                 .hasLineCount(2);
-        assertThat(CommandLines.tailrace("commands", "cancel", "foo").err())
+        assertThat(CliRunner.tailrace("commands", "cancel", "foo").err())
                 .startsWith("'foo' is not a row id (a UUID)")
                 .hasLineCount(2);
-        assertThat(CommandLines.tailrace("dlq", "list", "--limit", "x").err())
+        assertThat(CliRunner.tailrace("dlq", "list", "--limit", "x").err())
                 .contains("--limit")
                 .hasLineCount(2);
     }
@@ -190,21 +192,27 @@ class TailraceTest {
 
     @Test
     void dbScriptNeedsNoDatabase() throws IOException {
-        Ran ran = CommandLines.tailrace("db", "script", "-c", file(GOOD).toString());
-        assertThat(ran.exit()).isZero();
-        assertThat(ran.out()).contains("CREATE TABLE", "tailrace_shop_shop");
-        Ran inbox = CommandLines.tailrace(
-                "db", "script", "--only", "inbox", "-c", file(GOOD).toString());
+        CliResult result = CliRunner.tailrace(
+                "db", "script", "-c", writeConfig(VALID_CONFIG).toString());
+        assertThat(result.exitCode()).isZero();
+        assertThat(result.out()).contains("CREATE TABLE", "tailrace_shop_shop");
+        CliResult inbox = CliRunner.tailrace(
+                "db",
+                "script",
+                "--only",
+                "inbox",
+                "-c",
+                writeConfig(VALID_CONFIG).toString());
         assertThat(inbox.out()).contains("CREATE TABLE").doesNotContain("PUBLICATION");
     }
 
     @Test
     void listOptionsIgnoreExtraSpacesAndCommas() {
-        assertThat(ConfigOption.items(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
-        assertThat(ConfigOption.items(" , ")).isEmpty();
+        assertThat(ConfigOption.splitList(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
+        assertThat(ConfigOption.splitList(" , ")).isEmpty();
     }
 
-    private Path file(String text) throws IOException {
+    private Path writeConfig(String text) throws IOException {
         return Files.writeString(directory.resolve("tailrace.yml"), text);
     }
 }

@@ -5,25 +5,25 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.executor.claim.HoldTable;
+import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.hold.Holds;
-import io.tailrace.executor.intake.Feed;
-import io.tailrace.executor.intake.Intake;
-import io.tailrace.executor.intake.KeyQueues;
-import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.Channel;
-import io.tailrace.executor.run.HandlerRun;
-import io.tailrace.executor.run.Handling;
+import io.tailrace.executor.consumer.ConsumerSpec;
+import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.KeyedWorkerPool;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.pause.PauseManager;
+import io.tailrace.executor.reply.DeadLetterAckRecorder;
+import io.tailrace.executor.reply.ReplyProducer;
+import io.tailrace.executor.reply.ReplySender;
+import io.tailrace.executor.run.ChannelHandlers;
+import io.tailrace.executor.run.DatabaseMonitor;
+import io.tailrace.executor.run.HandlerInvoker;
+import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.MissingGrants;
 import io.tailrace.executor.run.RowSecrets;
-import io.tailrace.executor.run.RunGuard;
-import io.tailrace.executor.run.RunRules;
-import io.tailrace.executor.run.SourceGate;
-import io.tailrace.executor.run.Worker;
-import io.tailrace.executor.settle.Announcer;
-import io.tailrace.executor.settle.AnswerWriter;
-import io.tailrace.executor.settle.Replies;
+import io.tailrace.executor.run.RowWorker;
+import io.tailrace.executor.run.RunSettings;
+import io.tailrace.executor.run.WorkerContext;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Deque;
@@ -40,23 +40,23 @@ final class ChannelWorkers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ChannelWorkers.class);
 
     /** The time that an interrupted handler gets to return. */
-    private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(2);
+    private static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(2);
 
     private final TailraceConfig config;
     private final String name;
     private final ExecutorMetrics metrics;
-    private final KeyQueues queues;
-    private final RunGuard guard = new RunGuard();
+    private final KeyedWorkerPool queues;
+    private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
-    private volatile @Nullable Channel channel;
-    private volatile @Nullable AnswerWriter answers;
-    private volatile @Nullable Intake intake;
+    private volatile @Nullable WorkerContext channel;
+    private volatile @Nullable ReplyProducer replyWriter;
+    private volatile @Nullable ExecutorConsumer intake;
 
     ChannelWorkers(TailraceConfig config, String name, ExecutorMetrics metrics) {
         this.config = config;
         this.name = name;
         this.metrics = metrics;
-        this.queues = new KeyQueues(config.executor().workers());
+        this.queues = new KeyedWorkerPool(config.executor().workers());
     }
 
     /**
@@ -64,43 +64,51 @@ final class ChannelWorkers implements AutoCloseable {
      *
      * @throws StartRefused when the database lacks something that an operator must provide
      */
-    void open(RowTable table, Handling handling, RowSecrets secrets, Clock clock) {
+    void open(RowTable table, ChannelHandlers handling, RowSecrets secrets, Clock clock) {
         ExecutorConfig executor = config.executor();
-        Duration session = Intake.session(config);
-        HikariDataSource pool = own(Pool.open(config, Pool.transactionLimit(executor)));
-        Announcer announcer = own(new Announcer(pool, table));
-        AnswerWriter writer = own(new AnswerWriter(config, config.topicNames().retry(name), metrics, session));
-        answers = writer;
-        own(guard);
-        own(queues);
-        SourceGate database = own(new SourceGate(config.source().name(), pool, table, queues, metrics));
-        HoldTable pauseTable = new HoldTable(config.source().tables(), name);
+        Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
+        HikariDataSource pool = closeOnStop(ExecutorPool.open(config, ExecutorPool.transactionLimit(executor)));
+        DeadLetterAckRecorder announcer = closeOnStop(new DeadLetterAckRecorder(pool, table));
+        ReplyProducer writer =
+                closeOnStop(new ReplyProducer(config, config.topicNames().retry(name), metrics, sessionTimeout));
+        replyWriter = writer;
+        closeOnStop(watchdog);
+        closeOnStop(queues);
+        DatabaseMonitor database =
+                closeOnStop(new DatabaseMonitor(config.source().name(), pool, table, queues, metrics));
+        PauseTable pauseTable = new PauseTable(config.source().tables(), name);
         String rows = name.equals(Topics.COMMANDS) ? "Commands" : "Events of " + name;
-        Holds pauses = own(new Holds(pool, pauseTable, handling::knows, executor, metrics, rows));
-        RunRules rules = new RunRules(executor, secrets, clock, Math::random);
-        Replies replies = new Replies(writer, announcer, metrics, session);
-        Channel shared =
-                new Channel(pool, table, handling, rules, database, pauses, replies, new MissingGrants(), metrics);
+        PauseManager pauses =
+                closeOnStop(new PauseManager(pool, pauseTable, handling::hasHandler, executor, metrics, rows));
+        RunSettings rules = new RunSettings(executor, secrets, clock, Math::random);
+        ReplySender replies = new ReplySender(writer, announcer, metrics, sessionTimeout);
+        WorkerContext shared = new WorkerContext(
+                pool, table, handling, rules, database, pauses, replies, new MissingGrants(), metrics);
         channel = shared;
-        HandlerRun handlers = new HandlerRun(
-                guard, config.source(), config.outbox().mode(), executor.handlerTimeout(), handling, metrics::ran);
-        metrics.running(queues::running);
-        metrics.outlasting(guard::outlasting);
-        database.open();
-        pauses.open();
-        queues.start(new Worker(shared, handlers));
+        HandlerInvoker handlers = new HandlerInvoker(
+                watchdog,
+                config.source(),
+                config.outbox().mode(),
+                executor.handlerTimeout(),
+                handling,
+                metrics::recordDuration);
+        metrics.registerBusyWorkers(queues::busyWorkers);
+        metrics.registerStuckHandlers(watchdog::stuckCount);
+        database.start();
+        pauses.start();
+        queues.start(new RowWorker(shared, handlers));
     }
 
     /** Joins the consumer group. */
-    void consume(TailraceConfig member, Feed feed) {
-        Intake consumer = own(new Intake(member, feed, queues, metrics));
+    void consume(TailraceConfig memberConfig, ConsumerSpec feed) {
+        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(memberConfig, feed, queues, metrics));
         consumer.start();
         intake = consumer;
     }
 
     /** Null before {@link #consume}. */
     @Nullable
-    Intake intake() {
+    ExecutorConsumer intake() {
         return intake;
     }
 
@@ -109,19 +117,19 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     /** Closes the resource with the workers, in reverse order. */
-    <T extends AutoCloseable> T own(T resource) {
+    <T extends AutoCloseable> T closeOnStop(T resource) {
         resources.push(resource);
         return resource;
     }
 
     /** The first problem of the database, the consumer or the handlers. */
     Health health() {
-        Channel shared = channel;
-        Intake consumer = intake;
+        WorkerContext shared = channel;
+        ExecutorConsumer consumer = intake;
         if (shared == null || consumer == null) {
             return new Health(Health.State.STARTING, "");
         }
-        return Stream.of(shared.database().health(), consumer.health(), guard.health())
+        return Stream.of(shared.database().health(), consumer.health(), watchdog.health())
                 .filter(health -> !health.isReady())
                 .findFirst()
                 .orElseGet(shared.grants()::health);
@@ -131,7 +139,7 @@ final class ChannelWorkers implements AutoCloseable {
     public void close() {
         queues.stop();
         drain();
-        AnswerWriter writer = answers;
+        ReplyProducer writer = replyWriter;
         if (writer != null) {
             // Before the consumer closes, so that its last offset commit covers the acknowledged replies.
             writer.close();
@@ -152,17 +160,17 @@ final class ChannelWorkers implements AutoCloseable {
                 LOG.info(
                         "Interrupting handlers of {} that are still running after the stop timeout: {}",
                         name,
-                        queues.running());
-                guard.stopAll();
-                if (!queues.awaitIdle(AFTER_INTERRUPT)) {
+                        queues.busyWorkers());
+                watchdog.stopAll();
+                if (!queues.awaitIdle(INTERRUPT_TIMEOUT)) {
                     LOG.warn(
                             "Handlers of {} ignore the interrupt; their transactions will roll back: {}",
                             name,
-                            queues.running());
+                            queues.busyWorkers());
                 }
             }
         } catch (InterruptedException e) {
-            guard.stopAll();
+            watchdog.stopAll();
             Thread.currentThread().interrupt();
         }
     }

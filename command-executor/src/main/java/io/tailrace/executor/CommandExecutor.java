@@ -1,15 +1,15 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.Clients;
-import io.tailrace.broker.GroupBeginning;
-import io.tailrace.broker.KafkaCheck;
+import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicGeneration;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -20,13 +20,13 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.consumer.ConsumerSpec;
+import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.intake.Feed;
-import io.tailrace.executor.intake.Intake;
-import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.CommandHandling;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.run.CommandChannelHandlers;
 import io.tailrace.executor.run.RowSecrets;
-import io.tailrace.executor.scrub.Scrubber;
+import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.Webhooks;
 import java.time.Clock;
 import java.time.Duration;
@@ -52,9 +52,9 @@ public final class CommandExecutor implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(CommandExecutor.class);
 
     /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
-    private static final Duration FIRST_WORD = Duration.ofSeconds(10);
+    private static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
+    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
 
     private final TailraceConfig config;
     private final Clock clock;
@@ -62,20 +62,20 @@ public final class CommandExecutor implements Part {
     private final ExecutorMetrics metrics;
     private final ChannelWorkers workers;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final CountDownLatch kafkaKnown = new CountDownLatch(1);
+    private final CountDownLatch kafkaChecked = new CountDownLatch(1);
 
     /** Guarded by this, as are the other mutable fields. */
-    private @Nullable Subscriptions subscriptions;
+    private @Nullable SubscriptionExecutors subscriptions;
 
     private Handlers handlers;
 
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
 
-    private Health own = new Health(State.NEW, "");
+    private Health ownHealth = new Health(State.NEW, "");
 
     /** Whether {@link #start} has yet to return. */
-    private boolean awaited = true;
+    private boolean callerWaiting = true;
 
     /**
      * Creates an executor. No connection is opened before {@link #start}.
@@ -104,19 +104,19 @@ public final class CommandExecutor implements Part {
     @Override
     public void start() {
         synchronized (this) {
-            if (own.state() != State.NEW) {
+            if (ownHealth.state() != State.NEW) {
                 throw new IllegalStateException("an executor can be started only once; create a new one");
             }
-            own = new Health(State.STARTING, "");
+            ownHealth = new Health(State.STARTING, "");
             try {
                 open();
             } catch (RuntimeException | Error e) {
                 workers.close();
-                own = new Health(State.FAILED, String.valueOf(e.getMessage()));
+                ownHealth = new Health(State.FAILED, String.valueOf(e.getMessage()));
                 throw e;
             }
         }
-        awaitFirstWord();
+        awaitKafkaCheck();
     }
 
     /** Subscriptions start reading the topics of new routes within a few seconds. */
@@ -127,93 +127,94 @@ public final class CommandExecutor implements Part {
 
     @Override
     public synchronized Health health() {
-        if (own.state() != State.READY) {
-            return own;
+        if (ownHealth.state() != State.READY) {
+            return ownHealth;
         }
         Health commands = workers.health();
-        Subscriptions events = subscriptions;
+        SubscriptionExecutors events = subscriptions;
         return commands.isReady() && events != null ? events.health() : commands;
     }
 
     @Override
     public void close() {
         stopping.countDown();
-        kafkaKnown.countDown();
-        Subscriptions events;
+        kafkaChecked.countDown();
+        SubscriptionExecutors events;
         synchronized (this) {
-            if (own.state() == State.STOPPED) {
+            if (ownHealth.state() == State.STOPPED) {
                 return;
             }
-            own = new Health(State.STOPPED, "");
+            ownHealth = new Health(State.STOPPED, "");
             events = subscriptions;
         }
         if (events != null) {
-            events.beginClose();
+            events.closeAsync();
         }
         workers.close();
         if (workers.intake() != null) {
-            CheckpointWriter.afterStop(config, CheckpointWriter.ofExecutors(config));
+            CheckpointWriter.saveAtShutdown(config, CheckpointWriter.executorCheckpoints(config));
             LOG.info("Executor stopped: source={}", config.source().name());
         }
     }
 
     private void open() {
-        KafkaCheck.require(config.kafka());
-        Duration limit = Pool.transactionLimit(config.executor());
-        handlers = Webhooks.added(handlers, config.executor().webhooks(), clock);
-        Subscriptions events = workers.own(Subscriptions.of(config, () -> routes, handlers, registry, clock));
+        KafkaPropertiesValidator.requireValid(config.kafka());
+        Duration limit = ExecutorPool.transactionLimit(config.executor());
+        handlers = Webhooks.addTo(handlers, config.executor().webhooks(), clock);
+        SubscriptionExecutors events =
+                workers.closeOnStop(SubscriptionExecutors.of(config, () -> routes, handlers, registry, clock));
         CommandTable table = new CommandTable(config.source().tables(), limit);
-        HandlerSets sets = workers.own(new HandlerSets(config, handlers, metrics));
-        workers.open(table, new CommandHandling(handlers, sets), new RowSecrets(config, metrics), clock);
+        PeerDiscovery sets = workers.closeOnStop(new PeerDiscovery(config, handlers, metrics));
+        workers.open(table, new CommandChannelHandlers(handlers, sets), new RowSecrets(config, metrics), clock);
         events.open();
         subscriptions = events;
-        Daemons.start("tailrace-executor-starter", () -> joinWhenTopicsAndOffsetsStand(sets));
+        Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(sets));
     }
 
-    private void joinWhenTopicsAndOffsetsStand(HandlerSets sets) {
-        boolean told = false;
+    private void prepareTopicsAndJoin(PeerDiscovery sets) {
+        boolean logged = false;
         while (stopping.getCount() > 0) {
-            try (Admin admin = Clients.admin(config.kafka())) {
-                TopicKeeper keeper = new TopicKeeper(
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                TopicProvisioner keeper = new TopicProvisioner(
                         admin,
                         config.kafka().bootstrapServers(),
                         config.topics().autoCreate());
-                new AddedPartitions(admin, config)
-                        .ensure(
+                new PartitionCountCheck(admin, config)
+                        .ensureTopics(
                                 keeper,
                                 new TopicCatalog(config.topicNames(), config.topics())
-                                        .executor(config.subscriptionNames()),
+                                        .executorTopics(config.subscriptionNames()),
                                 List.of());
-                new GroupBeginning(admin, config, Intake.group(config))
-                        .inTransactions(Intake.inTransactions(config))
-                        .ensure(Intake.topics(config));
+                new GroupOffsetInitializer(admin, config, ExecutorConsumer.commandGroup(config))
+                        .withTransactional(ExecutorConsumer.isTransactional(config))
+                        .ensureOffsets(ExecutorConsumer.commandTopics(config));
                 Topics topics = config.topicNames();
                 int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-                join(sets, Feed.ofCommands(config, generation));
+                joinGroup(sets, ConsumerSpec.ofCommands(config, generation));
                 return;
-            } catch (StartRefused refused) {
-                giveUp(String.valueOf(refused.getMessage()));
+            } catch (StartRefused e) {
+                failStart(String.valueOf(e.getMessage()));
                 return;
             } catch (KafkaException unreachable) {
-                String why = KafkaErrors.describe(unreachable, config.kafka());
-                if (!told) {
-                    LOG.warn("The executor cannot start yet and keeps retrying. {}", why);
-                    told = true;
+                String reason = KafkaErrors.describe(unreachable, config.kafka());
+                if (!logged) {
+                    LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
+                    logged = true;
                 }
-                become(State.WAITING, why);
-                pause();
+                setState(State.WAITING, reason);
+                backOff();
             } catch (RuntimeException bug) {
                 LOG.error("Bug in the executor's start; restart the executor", bug);
-                become(State.FAILED, bug.toString());
+                setState(State.FAILED, bug.toString());
                 return;
             } finally {
-                kafkaKnown.countDown();
+                kafkaChecked.countDown();
             }
         }
     }
 
-    private synchronized void join(HandlerSets sets, Feed feed) {
-        if (own.state() == State.STOPPED) {
+    private synchronized void joinGroup(PeerDiscovery sets, ConsumerSpec feed) {
+        if (ownHealth.state() == State.STOPPED) {
             return;
         }
         LOG.info(
@@ -221,55 +222,56 @@ public final class CommandExecutor implements Part {
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         if (config.redact().scrubs()) {
-            workers.own(new Scrubber(config, workers.pool(), metrics, clock)).start();
+            workers.closeOnStop(new SecretScrubber(config, workers.pool(), metrics, clock))
+                    .start();
         }
-        workers.own(new CheckpointWriter(config));
+        workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(sets.memberConfig(), feed);
         sets.start();
-        Subscriptions events = subscriptions;
+        SubscriptionExecutors events = subscriptions;
         if (events != null) {
-            events.join();
+            events.startConsuming();
         }
-        own = new Health(State.READY, "");
+        ownHealth = new Health(State.READY, "");
     }
 
-    private synchronized void become(State state, String detail) {
-        if (own.state() != State.STOPPED) {
-            own = new Health(state, detail);
+    private synchronized void setState(State state, String detail) {
+        if (ownHealth.state() != State.STOPPED) {
+            ownHealth = new Health(state, detail);
         }
     }
 
     /** Logs the refusal only if {@link #start} has returned and can no longer throw it. */
-    private synchronized void giveUp(String refusal) {
-        if (!awaited) {
+    private synchronized void failStart(String refusal) {
+        if (!callerWaiting) {
             LOG.error("Executor failed to start: source={} {}", config.source().name(), refusal);
         }
-        become(State.FAILED, refusal);
+        setState(State.FAILED, refusal);
     }
 
     /** Waits briefly, so that a refusal reaches the caller of {@link #start} as an exception. */
-    private void awaitFirstWord() {
+    private void awaitKafkaCheck() {
         try {
-            if (!kafkaKnown.await(FIRST_WORD.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!kafkaChecked.await(KAFKA_CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("Kafka has not responded yet; startup continues in the background");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Health now;
+        Health current;
         synchronized (this) {
-            awaited = false;
-            now = health();
+            callerWaiting = false;
+            current = health();
         }
-        if (now.state() == State.FAILED) {
+        if (current.state() == State.FAILED) {
             close();
-            throw new StartRefused(now.detail());
+            throw new StartRefused(current.detail());
         }
     }
 
-    private void pause() {
+    private void backOff() {
         try {
-            stopping.await(BEFORE_NEXT_TRY.toMillis(), TimeUnit.MILLISECONDS);
+            stopping.await(RETRY_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -19,8 +19,8 @@ public final class ExecutorChecks {
     public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
         List<Runnable> checks = new ArrayList<>();
         new TreeMap<>(config.executor().webhooks())
-                .forEach((name, webhook) -> checks.add(() -> Webhooks.added(handlers, Map.of(name, webhook), clock)));
-        checks.add(() -> Subscriptions.requireConfigured(config, handlers));
+                .forEach((name, webhook) -> checks.add(() -> Webhooks.addTo(handlers, Map.of(name, webhook), clock)));
+        checks.add(() -> SubscriptionExecutors.requireConfigured(config, handlers));
         return checks;
     }
 }

@@ -1,25 +1,25 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.contract.OneLine;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.DeliveryTable;
-import io.tailrace.executor.claim.HoldTable;
-import io.tailrace.executor.claim.HoldTable.Held;
-import io.tailrace.executor.claim.OutboxTable;
-import io.tailrace.executor.claim.OutboxTable.Found;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.claim.OutboxReader;
+import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
+import io.tailrace.executor.claim.PauseTable;
+import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.metric.FastPathMetrics;
-import io.tailrace.executor.run.EventHandling;
-import io.tailrace.executor.run.HandlerRun;
+import io.tailrace.executor.metrics.FastPathMetrics;
+import io.tailrace.executor.run.EventChannelHandlers;
+import io.tailrace.executor.run.HandlerInvoker;
+import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.RowSecrets;
-import io.tailrace.executor.run.RunGuard;
-import io.tailrace.executor.run.RunRules;
-import io.tailrace.executor.run.SingleRun;
+import io.tailrace.executor.run.RunSettings;
+import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -59,11 +59,11 @@ public final class FastPath implements AutoCloseable {
 
     private final SubscriptionConfig subscription;
     private final String ceSource;
-    private final OutboxTable outbox;
-    private final HoldTable holds;
-    private final SingleRun single;
-    private final EventHandling handling;
-    private final RunGuard guard = new RunGuard();
+    private final OutboxReader outbox;
+    private final PauseTable pauseTable;
+    private final SingleRowRunner runner;
+    private final EventChannelHandlers handling;
+    private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final FastPathMetrics metrics;
 
     /** The outcome of dispatching one event. */
@@ -125,17 +125,18 @@ public final class FastPath implements AutoCloseable {
         ExecutorConfig executor = config.executor();
         this.ceSource = config.ceSource();
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
-        this.outbox = new OutboxTable(config.source().tables());
-        this.holds = new HoldTable(config.source().tables(), subscription);
-        this.handling = new EventHandling(subscription, handlers, claim -> {
+        this.outbox = new OutboxReader(config.source().tables());
+        this.pauseTable = new PauseTable(config.source().tables(), subscription);
+        this.handling = new EventChannelHandlers(subscription, handlers, claim -> {
             throw new IllegalStateException("an event read from the outbox cannot have an omitted payload: "
                     + claim.request().id());
         });
-        this.single = new SingleRun(
-                new DeliveryTable(subscription, config.source().tables(), Pool.transactionLimit(executor)),
+        this.runner = new SingleRowRunner(
+                new InboxTable(subscription, config.source().tables(), ExecutorPool.transactionLimit(executor)),
                 handling,
-                new HandlerRun(guard, config.source(), config.outbox().mode(), timeout, handling, metrics::ran),
-                new RunRules(executor, RowSecrets.ofEvents(config), clock, () -> 0.5),
+                new HandlerInvoker(
+                        watchdog, config.source(), config.outbox().mode(), timeout, handling, metrics::recordDuration),
+                new RunSettings(executor, RowSecrets.ofEvents(config), clock, () -> 0.5),
                 Connection::commit);
     }
 
@@ -152,51 +153,53 @@ public final class FastPath implements AutoCloseable {
      */
     public List<Dispatched> dispatch(DataSource connections, Collection<UUID> eventIds) {
         // An earlier interrupt is unrelated to this call and would abort the first wait for a connection.
-        boolean before = Thread.interrupted();
+        boolean wasInterrupted = Thread.interrupted();
         try {
-            return all(connections, new LinkedHashSet<>(eventIds));
+            return dispatchAll(connections, new LinkedHashSet<>(eventIds));
         } finally {
-            if (before) {
+            if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    private List<Dispatched> all(DataSource connections, Set<UUID> ids) {
-        Look seen;
+    private List<Dispatched> dispatchAll(DataSource connections, Set<UUID> ids) {
+        Snapshot snapshot;
         try {
-            seen = within(connections, connection -> new Look(outbox.list(connection, ids), holds.all(connection)));
-        } catch (SQLException unreachable) {
-            return ids.stream()
-                    .map(id -> told(id, null, failed(id, unreachable)))
-                    .toList();
+            snapshot = withConnection(
+                    connections,
+                    connection -> new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection)));
+        } catch (SQLException e) {
+            return ids.stream().map(id -> report(id, null, failed(id, e))).toList();
         }
-        seen.events().values().forEach(FastPath::refuseKey);
+        snapshot.events().values().forEach(FastPath::requireNoOrderingKey);
         List<Dispatched> all = new ArrayList<>();
         for (UUID id : ids) {
             if (Thread.currentThread().isInterrupted()) {
-                metrics.dispatched(Outcome.FAILED);
+                metrics.recordOutcome(Outcome.FAILED);
                 all.add(new Dispatched(
                         id,
                         Outcome.FAILED,
                         Optional.of("the calling thread was interrupted before the handler started")));
                 continue;
             }
-            Found event = seen.events().get(id);
-            all.add(told(
+            OutboxEntry event = snapshot.events().get(id);
+            all.add(report(
                     id,
                     event,
-                    event == null ? done(id, Outcome.NOT_FOUND) : dispatched(connections, event, seen.held())));
+                    event == null
+                            ? withOutcome(id, Outcome.NOT_FOUND)
+                            : dispatchOne(connections, event, snapshot.pauses())));
         }
         return List.copyOf(all);
     }
 
     @Override
     public void close() {
-        guard.close();
+        watchdog.close();
     }
 
-    private static void refuseKey(Found event) {
+    private static void requireNoOrderingKey(OutboxEntry event) {
         if (event.orderingKey() != null) {
             throw new IllegalArgumentException(
                     ("event %s (%s) has an ordering key: on the fast path it would overtake earlier events of its key. Leave "
@@ -205,55 +208,55 @@ public final class FastPath implements AutoCloseable {
         }
     }
 
-    private Dispatched dispatched(DataSource connections, Found event, Map<String, Held> held) {
+    private Dispatched dispatchOne(DataSource connections, OutboxEntry event, Map<String, PauseEntry> pauses) {
         UUID id = event.id();
-        String called = event.content().name();
-        boolean taken = event.name()
+        String eventName = event.content().name();
+        boolean subscribed = event.name()
                 .filter(name -> subscription.takes(name, event.content().version()))
                 .isPresent();
-        boolean isHandled = handling.find(event.content()).isPresent()
-                && !subscription.missing().switchedOff().containsKey(called);
-        if (!taken || !isHandled) {
-            return done(id, Outcome.NOT_TAKEN);
+        boolean hasHandler = handling.find(event.content()).isPresent()
+                && !subscription.missing().switchedOff().containsKey(eventName);
+        if (!subscribed || !hasHandler) {
+            return withOutcome(id, Outcome.NOT_TAKEN);
         }
-        if (holds.isAmong(held, called)) {
-            return done(id, Outcome.WAITING);
+        if (pauseTable.isPaused(pauses, eventName)) {
+            return withOutcome(id, Outcome.WAITING);
         }
         try {
-            return within(connections, connection -> {
-                Optional<Found> whole = outbox.find(connection, id);
-                return whole.isPresent()
-                        ? ran(id, single.run(connection, request(whole.get())))
-                        : done(id, Outcome.NOT_FOUND);
+            return withConnection(connections, connection -> {
+                Optional<OutboxEntry> loaded = outbox.find(connection, id);
+                return loaded.isPresent()
+                        ? toDispatched(id, runner.run(connection, request(loaded.get())))
+                        : withOutcome(id, Outcome.NOT_FOUND);
             });
-        } catch (SQLException lost) {
-            return failed(id, lost);
+        } catch (SQLException e) {
+            return failed(id, e);
         }
     }
 
     /** Builds the same request as a first delivery through Kafka. */
-    private ClaimRequest request(Found event) {
+    private ClaimRequest request(OutboxEntry event) {
         return new ClaimRequest(event.id(), ceSource, null, NO_PLACE, 0, OptionalLong.empty(), false, event.content());
     }
 
-    private static Dispatched ran(UUID id, SingleRun.Ran result) {
+    private static Dispatched toDispatched(UUID id, SingleRowRunner.RunResult result) {
         return switch (result.claim().verdict()) {
             case RUN ->
                 result.isDone()
-                        ? done(id, Outcome.HANDLED)
+                        ? withOutcome(id, Outcome.HANDLED)
                         : new Dispatched(
                                 id,
                                 Outcome.FAILED,
                                 Optional.of(result.trail()
                                         .map(trail -> trail.errorClass() + ": " + trail.message())
                                         .orElse("the connection was lost")));
-            case SETTLED -> done(id, result.claim().theRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
-            case BUSY -> done(id, Outcome.RUNNING);
-            case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> done(id, Outcome.WAITING);
+            case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
+            case BUSY -> withOutcome(id, Outcome.RUNNING);
+            case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> withOutcome(id, Outcome.WAITING);
         };
     }
 
-    private static Dispatched done(UUID id, Outcome outcome) {
+    private static Dispatched withOutcome(UUID id, Outcome outcome) {
         return new Dispatched(id, outcome, Optional.empty());
     }
 
@@ -262,28 +265,28 @@ public final class FastPath implements AutoCloseable {
                 id, Outcome.FAILED, Optional.of("SQLSTATE " + error.getSQLState() + ": " + error.getMessage()));
     }
 
-    private Dispatched told(UUID id, @Nullable Found event, Dispatched dispatched) {
-        metrics.dispatched(dispatched.outcome());
+    private Dispatched report(UUID id, @Nullable OutboxEntry event, Dispatched dispatched) {
+        metrics.recordOutcome(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
                     "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",
                     subscription.name(),
                     id,
-                    event == null ? "" : OneLine.of(event.content().name()),
-                    OneLine.of(dispatched.error().orElse("").replaceAll("(?s):.*", "")));
+                    event == null ? "" : SafeText.of(event.content().name()),
+                    SafeText.of(dispatched.error().orElse("").replaceAll("(?s):.*", "")));
         }
         return dispatched;
     }
 
     /** The events and paused names, read once before dispatching starts. */
-    private record Look(Map<UUID, Found> events, Map<String, Held> held) {}
+    private record Snapshot(Map<UUID, OutboxEntry> events, Map<String, PauseEntry> pauses) {}
 
-    private interface Work<T> {
-        T over(Connection connection) throws SQLException;
+    private interface ConnectionCallback<T> {
+        T apply(Connection connection) throws SQLException;
     }
 
     /** Rolls back any uncommitted work. Uses READ COMMITTED, because each statement of a claim needs a new snapshot. */
-    private static <T> T within(DataSource connections, Work<T> work) throws SQLException {
+    private static <T> T withConnection(DataSource connections, ConnectionCallback<T> work) throws SQLException {
         Connection connection = connections.getConnection();
         try {
             boolean autoCommit = connection.getAutoCommit();
@@ -291,29 +294,29 @@ public final class FastPath implements AutoCloseable {
             try {
                 connection.setAutoCommit(false);
                 connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-                return work.over(connection);
+                return work.apply(connection);
             } finally {
-                ifItCan(() -> {
+                cleanUpQuietly(() -> {
                     connection.rollback();
                     connection.setTransactionIsolation(isolation);
                     connection.setAutoCommit(autoCommit);
                 });
             }
         } finally {
-            ifItCan(connection::close);
+            cleanUpQuietly(connection::close);
         }
     }
 
-    private interface GivingBack {
+    private interface Cleanup {
         void run() throws SQLException;
     }
 
     /** A cleanup failure must not change a committed result. The data source detects broken connections itself. */
-    private static void ifItCan(GivingBack step) {
+    private static void cleanUpQuietly(Cleanup step) {
         try {
             step.run();
-        } catch (SQLException lost) {
-            LOG.debug("Failed to reset or close a borrowed connection", lost);
+        } catch (SQLException e) {
+            LOG.debug("Failed to reset or close a borrowed connection", e);
         }
     }
 }

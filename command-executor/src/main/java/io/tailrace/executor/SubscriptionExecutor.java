@@ -1,9 +1,9 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.Ask;
-import io.tailrace.broker.Clients;
-import io.tailrace.broker.HiddenTopics;
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.HiddenTopicReporter;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.contract.Daemons;
@@ -19,14 +19,14 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.SubscriptionPatterns.Role;
-import io.tailrace.executor.claim.DeliveryTable;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.consumer.ConsumerSpec;
+import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.intake.Feed;
-import io.tailrace.executor.intake.Intake;
-import io.tailrace.executor.intake.RoutedOffsets;
-import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.run.EventHandling;
-import io.tailrace.executor.run.RawEvents;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.run.EventChannelHandlers;
+import io.tailrace.executor.run.RawPayloadLoader;
 import io.tailrace.executor.run.RowSecrets;
 import java.time.Clock;
 import java.time.Duration;
@@ -54,9 +54,9 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionExecutor.class);
 
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
+    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(3);
 
-    private static final Duration BEFORE_NEXT_TRY = Duration.ofSeconds(1);
+    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
 
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
@@ -65,18 +65,18 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final Clock clock;
     private final ExecutorMetrics metrics;
     private final ChannelWorkers workers;
-    private final String redelivery;
+    private final String redeliveryTopic;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final HiddenTopics hidden = new HiddenTopics();
+    private final HiddenTopicReporter hidden = new HiddenTopicReporter();
 
     /** Guarded by this. */
-    private Health own = new Health(State.STARTING, "");
+    private Health ownHealth = new Health(State.STARTING, "");
 
     /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
 
     /** The hash of each routed topic's id; set before the topic is consumed. */
-    private final Map<String, String> tags = new ConcurrentHashMap<>();
+    private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
 
     /** Whether all topics that existed at startup have offsets. Used only by the discovery thread. */
     private boolean started;
@@ -91,7 +91,7 @@ final class SubscriptionExecutor implements AutoCloseable {
             Handlers handlers,
             MeterRegistry registry,
             Clock clock) {
-        this.config = config.with(asExecutor(config.executor(), subscription));
+        this.config = config.with(toExecutorConfig(config.executor(), subscription));
         this.routes = routes;
         this.patterns = new SubscriptionPatterns(config, subscription);
         this.subscription = subscription;
@@ -100,10 +100,10 @@ final class SubscriptionExecutor implements AutoCloseable {
         this.metrics =
                 new ExecutorMetrics(registry, config.source().name(), subscription.name(), subscription.workers());
         this.workers = new ChannelWorkers(this.config, subscription.name(), metrics);
-        this.redelivery = config.topicNames().redelivery(subscription.name());
+        this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
     }
 
-    private static ExecutorConfig asExecutor(ExecutorConfig common, SubscriptionConfig subscription) {
+    private static ExecutorConfig toExecutorConfig(ExecutorConfig common, SubscriptionConfig subscription) {
         return new ExecutorConfig(
                         subscription.workers(),
                         subscription.retry(),
@@ -117,21 +117,24 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     /** @throws StartRefused if the database does not meet the executor's requirements */
     synchronized void open() {
-        Duration limit = Pool.transactionLimit(config.executor());
-        DeliveryTable table =
-                new DeliveryTable(subscription.name(), config.source().tables(), limit);
-        RawEvents raw = new RawEvents(config.kafka(), config.topicNames().rawEvents());
+        Duration limit = ExecutorPool.transactionLimit(config.executor());
+        InboxTable table = new InboxTable(subscription.name(), config.source().tables(), limit);
+        RawPayloadLoader raw =
+                new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
         workers.open(
-                table, new EventHandling(subscription.name(), handlers, raw::read), RowSecrets.ofEvents(config), clock);
+                table,
+                new EventChannelHandlers(subscription.name(), handlers, raw::read),
+                RowSecrets.ofEvents(config),
+                clock);
     }
 
     /** Starts discovering and consuming the subscription's topics in the background. */
-    void join() {
-        Daemons.start("tailrace-subscription-" + subscription.name(), this::followTopics);
+    void startConsuming() {
+        Daemons.start("tailrace-subscription-" + subscription.name(), this::runDiscoveryLoop);
     }
 
     synchronized Health health() {
-        Health health = own.isReady() ? workers.health() : own;
+        Health health = ownHealth.isReady() ? workers.health() : ownHealth;
         return health.isReady()
                 ? health
                 : new Health(health.state(), "subscription %s: %s".formatted(subscription.name(), health.detail()));
@@ -140,87 +143,88 @@ final class SubscriptionExecutor implements AutoCloseable {
     @Override
     public void close() {
         stopping.countDown();
-        become(State.STOPPED, "");
+        setState(State.STOPPED, "");
         workers.close();
     }
 
     /** Polls for new topics, because a routed topic is created only with its first event. */
-    private void followTopics() {
-        try (Admin admin = Clients.admin(config.kafka())) {
+    private void runDiscoveryLoop() {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
             Duration wait = Duration.ZERO;
             while (!stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
-                wait = look(admin) ? LOOK_EVERY : BEFORE_NEXT_TRY;
+                wait = tryRefresh(admin) ? DISCOVERY_INTERVAL : RETRY_BACKOFF;
             }
         } catch (StartRefused refused) {
             LOG.error(
                     "Subscription {} is stopped until the executor restarts: {}",
                     subscription.name(),
                     refused.getMessage());
-            become(State.FAILED, String.valueOf(refused.getMessage()));
+            setState(State.FAILED, String.valueOf(refused.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException bug) {
             LOG.error("Unexpected error in subscription {}; restart the executor", subscription.name(), bug);
-            become(State.FAILED, bug.toString());
+            setState(State.FAILED, bug.toString());
         }
     }
 
-    private boolean look(Admin admin) {
+    private boolean tryRefresh(Admin admin) {
         try {
             patterns.compareWithMembers(admin);
-            follow(admin);
+            refreshTopics(admin);
             if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-                become(State.READY, "");
+                setState(State.READY, "");
             }
             return started;
-        } catch (KafkaException later) {
-            LOG.debug("Failed to refresh the topics of {}; will retry", subscription.name(), later);
+        } catch (KafkaException e) {
+            LOG.debug("Failed to refresh the topics of {}; will retry", subscription.name(), e);
             if (!started) {
 
-                become(State.WAITING, KafkaErrors.describe(later, config.kafka()));
+                setState(State.WAITING, KafkaErrors.describe(e, config.kafka()));
             }
             return false;
         }
     }
 
-    private void follow(Admin admin) {
+    private void refreshTopics(Admin admin) {
         SubscribedTopics wanted = topicsOf(subscription.events());
-        Map<String, TopicListing> there = Ask.await(admin.listTopics().namesToListings());
-        hidden.report(admin, config.kafka(), subscription.name(), wanted.literalNames(), there.keySet());
-        RoutedOffsets offsets = offsets(admin);
+        Map<String, TopicListing> existing = AdminCalls.await(admin.listTopics().namesToListings());
+        hidden.report(admin, config.kafka(), subscription.name(), wanted.literalNames(), existing.keySet());
+        SubscriptionOffsets offsets = offsets(admin);
         if (topics.isEmpty()) {
             new OffsetCheckpoint(config, offsets.group()).restore(admin);
         }
         // A topic that no route names any more may still hold or receive unhandled events.
-        List<String> before = topics.isEmpty() ? offsets.beginning().goesOnIn(there.keySet()) : topics;
-        List<String> routed = there.keySet().stream()
-                .filter(topic -> wanted.has(topic) || before.contains(topic))
-                .filter(topic -> !topic.equals(redelivery))
+        List<String> previous = topics.isEmpty() ? offsets.initializer().resumableTopics(existing.keySet()) : topics;
+        List<String> routed = existing.keySet().stream()
+                .filter(topic -> wanted.contains(topic) || previous.contains(topic))
+                .filter(topic -> !topic.equals(redeliveryTopic))
                 .sorted()
                 .toList();
-        routed.forEach(topic -> tags.put(
+        routed.forEach(topic -> topicIdHashes.put(
                 topic,
-                RoutedOffsets.tag(Objects.requireNonNull(there.get(topic)).topicId())));
+                SubscriptionOffsets.topicIdHash(
+                        Objects.requireNonNull(existing.get(topic)).topicId())));
         List<String> all = new ArrayList<>(routed);
-        all.add(redelivery);
+        all.add(redeliveryTopic);
         if (started && all.equals(topics)) {
             return;
         }
         try {
             List<String> copies = routed.stream()
-                    .filter(topic -> !before.contains(topic) && wanted.isCopied(topic, before))
+                    .filter(topic -> !previous.contains(topic) && wanted.isCopied(topic, previous))
                     .toList();
-            begin(offsets, routed, copies);
-        } catch (UnknownMemberIdException othersRun) {
+            initializeOffsets(offsets, routed, copies);
+        } catch (UnknownMemberIdException e) {
             // Only a member may commit now. Join with the topics that have offsets, and initialize the others next
             // time.
-            if (before.contains(redelivery)) {
-                read(before);
+            if (previous.contains(redeliveryTopic)) {
+                consume(previous);
             }
             return;
         }
         LOG.info("Subscription {} reads {}", subscription.name(), all);
-        read(all);
+        consume(all);
         started = true;
     }
 
@@ -228,67 +232,67 @@ final class SubscriptionExecutor implements AutoCloseable {
         return SubscribedTopics.of(events, routes.get(), config.topicNames(), config.subscriptionNames());
     }
 
-    private synchronized RoutedOffsets offsets(Admin admin) {
+    private synchronized SubscriptionOffsets offsets(Admin admin) {
         String group = patterns.group();
-        Intake reader = workers.intake();
-        return new RoutedOffsets(
+        ExecutorConsumer reader = workers.intake();
+        return new SubscriptionOffsets(
                 config,
                 group,
                 admin,
                 reader == null
-                        ? first -> Ask.await(
+                        ? first -> AdminCalls.await(
                                 admin.alterConsumerGroupOffsets(group, first).all())
-                        : reader::commitFirst);
+                        : reader::commitInitialOffsets);
     }
 
     /** @param copies new topics that duplicate the events of topics already being consumed */
-    private void begin(RoutedOffsets offsets, List<String> routed, List<String> copies) {
+    private void initializeOffsets(SubscriptionOffsets offsets, List<String> routed, List<String> copies) {
         if (!started) {
             if (subscription.from() == From.LATEST) {
                 // Topics that match no pattern of the previous start are consumed from their end.
-                SubscribedTopics known =
-                        topicsOf(offsets.beginning().hasBegun(redelivery) ? patterns.ofPreviousStart() : List.of());
+                SubscribedTopics known = topicsOf(
+                        offsets.initializer().hasStarted(redeliveryTopic) ? patterns.ofPreviousStart() : List.of());
                 offsets.ensure(
-                        routed.stream().filter(topic -> !known.has(topic)).toList(), OffsetSpec.latest());
+                        routed.stream().filter(topic -> !known.contains(topic)).toList(), OffsetSpec.latest());
             }
             patterns.store();
         }
-        offsets.ensure(copies, rememberedInTheInbox(config.retention(), clock));
+        offsets.ensure(copies, oldestDeduplicatedOffset(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
         // Must come last: the subscription counts as new until this topic has offsets.
-        offsets.beginning().ensure(List.of(redelivery));
+        offsets.initializer().ensureOffsets(List.of(redeliveryTopic));
     }
 
     /** Returns the oldest offset that the inbox still deduplicates. Older events would be handled twice. */
-    static OffsetSpec rememberedInTheInbox(RetentionConfig kept, Clock clock) {
-        if (kept.inbox().isZero()) {
+    static OffsetSpec oldestDeduplicatedOffset(RetentionConfig retention, Clock clock) {
+        if (retention.inbox().isZero()) {
             return OffsetSpec.earliest();
         }
 
         // Leave a 10% margin, because reading the backlog takes time.
         return OffsetSpec.forTimestamp(
-                clock.millis() - kept.inbox().multipliedBy(9).dividedBy(10).toMillis());
+                clock.millis() - retention.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }
 
-    private Feed feed() {
-        return Feed.ofSubscription(
+    private ConsumerSpec feed() {
+        return ConsumerSpec.ofSubscription(
                 config,
                 subscription,
-                () -> patterns.role() == Role.YIELD ? List.of(redelivery) : topics,
-                tags,
+                () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics,
+                topicIdHashes,
                 patterns.newClientId());
     }
 
-    private synchronized void read(List<String> begun) {
-        topics = List.copyOf(begun);
+    private synchronized void consume(List<String> initialized) {
+        topics = List.copyOf(initialized);
         if (workers.intake() == null && stopping.getCount() > 0) {
             workers.consume(config, feed());
         }
     }
 
-    private synchronized void become(State state, String detail) {
-        if (own.state() != State.STOPPED) {
-            own = new Health(state, detail);
+    private synchronized void setState(State state, String detail) {
+        if (ownHealth.state() != State.STOPPED) {
+            ownHealth = new Health(state, detail);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.Ask;
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -39,15 +39,15 @@ final class SubscriptionPatterns {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionPatterns.class);
 
-    private static final String MARK = "-patterns-";
+    private static final String DIGEST_PREFIX = "-patterns-";
     private static final String LAST_START = "last-start";
-    private static final AtomicInteger CLIENTS = new AtomicInteger();
+    private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
 
     private final OperationsTopic operations;
     private final String group;
     private final String prefix;
-    private final String redelivery;
-    private final String own;
+    private final String redeliveryTopic;
+    private final String ownPatterns;
     private final String digest;
     private final Map<String, String> stored = new HashMap<>();
     private volatile Role current = Role.READ;
@@ -58,9 +58,9 @@ final class SubscriptionPatterns {
         this.group = config.namespace()
                 .executorGroup(subscription.name(), config.source().name());
         this.prefix = "patterns/" + group + "/";
-        this.redelivery = config.topicNames().redelivery(subscription.name());
-        this.own = String.join("\n", subscription.events());
-        this.digest = UUID.nameUUIDFromBytes(own.getBytes(StandardCharsets.UTF_8))
+        this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
+        this.ownPatterns = String.join("\n", subscription.events());
+        this.digest = UUID.nameUUIDFromBytes(ownPatterns.getBytes(StandardCharsets.UTF_8))
                 .toString()
                 .substring(0, 8);
     }
@@ -70,17 +70,21 @@ final class SubscriptionPatterns {
     }
 
     String newClientId() {
-        return "consumer-" + group + "-" + CLIENTS.incrementAndGet() + MARK + digest;
+        return "consumer-" + group + "-" + CLIENT_SEQUENCE.incrementAndGet() + DIGEST_PREFIX + digest;
     }
 
     /** Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped. */
     List<String> ofPreviousStart() {
-        return operations.read(prefix).getOrDefault(LAST_START, own).lines().toList();
+        return operations
+                .read(prefix)
+                .getOrDefault(LAST_START, ownPatterns)
+                .lines()
+                .toList();
     }
 
     /** Call this once the topics of new patterns have offsets. */
     void store() {
-        operations.write(prefix, Map.of(LAST_START, own, digest, own));
+        operations.write(prefix, Map.of(LAST_START, ownPatterns, digest, ownPatterns));
     }
 
     /** Returns the role from the last comparison. Safe to call from any thread. */
@@ -99,14 +103,14 @@ final class SubscriptionPatterns {
     private Role findRole(Admin admin) {
         ConsumerGroupDescription described;
         try {
-            described = Objects.requireNonNull(
-                    Ask.await(admin.describeConsumerGroups(List.of(group)).all())
-                            .get(group));
-        } catch (GroupIdNotFoundException absent) {
+            described = Objects.requireNonNull(AdminCalls.await(
+                            admin.describeConsumerGroups(List.of(group)).all())
+                    .get(group));
+        } catch (GroupIdNotFoundException e) {
             return Role.READ;
         }
         Role role = Role.READ;
-        List<String> ours = own.lines().toList();
+        List<String> ours = ownPatterns.lines().toList();
         for (MemberDescription member : described.members()) {
             List<String> theirs = patternsOf(member.clientId()).lines().toList();
             if (SubscribedTopics.isWider(theirs, ours)) {
@@ -115,7 +119,7 @@ final class SubscriptionPatterns {
             // During a rebalance the members are listed without partitions.
             boolean mayRead = described.groupState() != GroupState.STABLE
                     || member.assignment().topicPartitions().stream()
-                            .anyMatch(each -> !each.topic().equals(redelivery));
+                            .anyMatch(each -> !each.topic().equals(redeliveryTopic));
             if (mayRead && SubscribedTopics.isWider(ours, theirs)) {
                 role = Role.AWAIT_HANDOVER;
             }
@@ -125,13 +129,13 @@ final class SubscriptionPatterns {
 
     /** Unknown patterns count as equal to ours. */
     private String patternsOf(String clientId) {
-        if (!clientId.contains(MARK) || clientId.endsWith(digest)) {
-            return own;
+        if (!clientId.contains(DIGEST_PREFIX) || clientId.endsWith(digest)) {
+            return ownPatterns;
         }
-        String theirs = clientId.substring(clientId.lastIndexOf(MARK) + MARK.length());
+        String theirs = clientId.substring(clientId.lastIndexOf(DIGEST_PREFIX) + DIGEST_PREFIX.length());
         if (!stored.containsKey(theirs)) {
             stored.putAll(operations.read(prefix));
         }
-        return stored.getOrDefault(theirs, own);
+        return stored.getOrDefault(theirs, ownPatterns);
     }
 }

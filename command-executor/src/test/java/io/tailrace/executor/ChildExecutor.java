@@ -17,12 +17,12 @@ final class ChildExecutor {
     private ChildExecutor() {}
 
     public static void main(String[] arguments) throws Exception {
-        var config = Configs.of(
+        var config = ExecutorTestConfigs.of(
                 arguments[0],
                 Integer.parseInt(arguments[1]),
                 arguments[2],
                 arguments[3],
-                Configs.withTimeout(Duration.ofMillis(Long.parseLong(arguments[4])))
+                ExecutorTestConfigs.withTimeout(Duration.ofMillis(Long.parseLong(arguments[4])))
                         .with(DeadLetterPolicy.of(
                                 arguments[6].equals("halt-key") ? OnDeadLetter.HALT_KEY : OnDeadLetter.CONTINUE)));
         int millis = Integer.parseInt(arguments[5]);
@@ -32,7 +32,7 @@ final class ChildExecutor {
         CommandExecutor executor = new CommandExecutor(
                 config,
                 Handlers.of(
-                        Effects.handler("ship", command -> {
+                        EffectHandlers.handler("ship", command -> {
                             System.out.println("in the handler");
                             // Simulates slow work.
                             if (never.await(millis, TimeUnit.MILLISECONDS)) {
@@ -41,8 +41,8 @@ final class ChildExecutor {
                             System.out.println("ran " + runs.incrementAndGet());
                             return Result.success();
                         }),
-                        Effects.handler("reject", command -> Result.rejected("no")),
-                        Effects.handler("halt", command -> {
+                        EffectHandlers.handler("reject", command -> Result.rejected("no")),
+                        EffectHandlers.handler("halt", command -> {
                             Runtime.getRuntime().halt(3);
                             return Result.success();
                         })),
@@ -50,7 +50,7 @@ final class ChildExecutor {
                 Clock.systemUTC());
         executor.start();
         for (int lost = 0; !never.await(50, TimeUnit.MILLISECONDS); ) {
-            int now = (int) Shop.count(meters, "tailrace.executor.stepped.back", "why", "lost");
+            int now = (int) ExecutorFixture.count(meters, "tailrace.executor.stepped.back", "why", "lost");
             if (now > lost) {
                 lost = now;
                 System.out.println("lost " + lost);

@@ -3,7 +3,7 @@ package io.tailrace.executor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
-import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.testkit.RealParts;
@@ -26,10 +26,10 @@ class CommandExecutorTest {
 
     @Test
     void effectAndCompletionCommitTogether(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            CommandExecutor executor = shop.executor(Effects.succeeding("ship"));
-            UUID keyed = shop.due("ship", "o-1");
-            UUID unkeyed = shop.due("ship", null);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            CommandExecutor executor = shop.executor(EffectHandlers.succeeding("ship"));
+            UUID keyed = shop.sendDue("ship", "o-1");
+            UUID unkeyed = shop.sendDue("ship", null);
             shop.awaitStatus(keyed, "COMPLETED");
             shop.awaitStatus(unkeyed, "COMPLETED");
             assertThat(shop.effects(keyed)).isEqualTo(1);
@@ -39,27 +39,27 @@ class CommandExecutorTest {
             assertThat(shop.count("SELECT count(*) FROM tailrace.internal_command c JOIN effect e ON e.command = c.id"
                             + " WHERE c.completed_at IS NOT NULL AND c.turn = 0 AND c.attempts = 0"))
                     .isEqualTo(2);
-            shop.awaitAllPassed();
-            assertThat(shop.allAnswers()).isEmpty();
+            shop.awaitAllCommitted();
+            assertThat(shop.allReplies()).isEmpty();
             assertThat(executor.health().state()).isEqualTo(Health.State.READY);
         }
     }
 
     @Test
     void retriesUntilSuccessAndRepliesToEveryDispatch(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(Effects.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", command -> {
                 if (runs.incrementAndGet() < 3) {
                     throw new IllegalStateException("warehouse closed");
                 }
                 return Result.success();
             }));
-            UUID id = shop.due("ship", "o-1");
+            UUID id = shop.sendDue("ship", "o-1");
             for (int failure = 1; failure <= 2; failure++) {
-                Map<String, @Nullable String> answer =
-                        shop.answersTo(id, failure).get(failure - 1);
-                assertThat(answer)
+                Map<String, @Nullable String> reply =
+                        shop.repliesTo(id, failure).get(failure - 1);
+                assertThat(reply)
                         .containsEntry("tailrace-kind", "failed")
                         .containsEntry("tailrace-turn", "" + failure)
                         .containsEntry("tailrace-attempt", "" + failure)
@@ -73,27 +73,27 @@ class CommandExecutorTest {
                 assertThat(shop.row(id)).containsEntry("status", "PENDING").containsEntry("attempts", "" + failure);
                 assertThat(shop.effects(id)).isZero();
                 // Dispatched less than a second early, so the executor waits locally.
-                shop.release(shop.answerRecordsTo(id, failure).get(failure - 1));
+                shop.dispatch(shop.replyRecordsTo(id, failure).get(failure - 1));
             }
             assertThat(shop.awaitStatus(id, "COMPLETED"))
                     .containsEntry("attempts", "2")
                     .containsEntry("turn", "2");
             assertThat(shop.effects(id)).isEqualTo(1);
-            assertThat(shop.answersTo(id, 3).get(2))
+            assertThat(shop.repliesTo(id, 3).get(2))
                     .containsEntry("tailrace-kind", "done")
                     .containsEntry("tailrace-turn", "2");
-            shop.awaitAllPassed();
+            shop.awaitAllCommitted();
         }
     }
 
     @Test
     void exhaustedRetriesPublishDeadLetterWithErrorDetails(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            shop.executor(Effects.handler("ship", command -> Result.failure("never")));
-            UUID id = shop.due("ship", "o-1");
-            shop.release(shop.answerRecordsTo(id, 1).get(0));
-            shop.release(shop.answerRecordsTo(id, 2).get(1));
-            assertThat(shop.answersTo(id, 3).get(2))
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            shop.executor(EffectHandlers.handler("ship", command -> Result.failure("never")));
+            UUID id = shop.sendDue("ship", "o-1");
+            shop.dispatch(shop.replyRecordsTo(id, 1).get(0));
+            shop.dispatch(shop.replyRecordsTo(id, 2).get(1));
+            assertThat(shop.repliesTo(id, 3).get(2))
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "retries-exhausted")
                     .containsEntry("tailrace-attempt", "3")
@@ -108,7 +108,7 @@ class CommandExecutorTest {
             shop.awaitCount("SELECT count(*) FROM tailrace.internal_command WHERE announced_at IS NOT NULL", 1);
             assertThat(shop.effects(id)).isZero();
             // A dead head no longer blocks the key.
-            UUID next = shop.due("other", "o-1");
+            UUID next = shop.sendDue("other", "o-1");
             assertThat(shop.awaitStatus(next, "DEAD")).containsEntry("reason", "handler-missing");
         }
     }
@@ -116,56 +116,58 @@ class CommandExecutorTest {
     @Test
     void permanentFailuresBecomeDeadLettersWithoutRetry(Stack stack) throws Exception {
         record Order(@Nullable String customer) {}
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             shop.executor(
-                    Effects.handler("rejects", command -> Result.rejected("closed account")),
-                    Effects.handler("unreadable", command -> {
+                    EffectHandlers.handler("rejects", command -> Result.rejected("closed account")),
+                    EffectHandlers.handler("unreadable", command -> {
                         command.payloadAs(Integer.class);
                         return Result.success();
                     }),
-                    Effects.handler("readable", command -> {
+                    EffectHandlers.handler("readable", command -> {
                         assertThat(command.payloadAs(Order.class)).isEqualTo(new Order(null));
                         return Result.success();
                     }));
-            UUID rejected = shop.due("rejects", null);
-            UUID unreadable = shop.due("unreadable", null);
-            UUID missing = shop.due("nobody", null);
-            UUID buried = shop.insert("..", "k");
-            shop.bury(buried, "..", "k", "name-invalid");
-            UUID readable = shop.due("readable", null);
-            assertThat(shop.answersTo(rejected, 1).get(0)).containsEntry("tailrace-reason", "rejected");
-            assertThat(shop.answersTo(unreadable, 1).get(0))
+            UUID rejected = shop.sendDue("rejects", null);
+            UUID unreadable = shop.sendDue("unreadable", null);
+            UUID missing = shop.sendDue("nobody", null);
+            UUID rejectedByRouter = shop.insert("..", "k");
+            shop.sendRejected(rejectedByRouter, "..", "k", "name-invalid");
+            UUID readable = shop.sendDue("readable", null);
+            assertThat(shop.repliesTo(rejected, 1).get(0)).containsEntry("tailrace-reason", "rejected");
+            assertThat(shop.repliesTo(unreadable, 1).get(0))
                     .containsEntry("tailrace-reason", "payload-unreadable")
                     .containsEntry("tailrace-error-class", PayloadUnreadable.class.getName());
-            assertThat(shop.answersTo(missing, 1).get(0)).containsEntry("tailrace-reason", "handler-missing");
-            assertThat(shop.answersTo(buried, 1).get(0))
+            assertThat(shop.repliesTo(missing, 1).get(0)).containsEntry("tailrace-reason", "handler-missing");
+            assertThat(shop.repliesTo(rejectedByRouter, 1).get(0))
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "name-invalid")
                     .containsEntry("tailrace-attempt", "0");
-            assertThat(shop.row(buried)).containsEntry("status", "DEAD").containsEntry("reason", "name-invalid");
+            assertThat(shop.row(rejectedByRouter))
+                    .containsEntry("status", "DEAD")
+                    .containsEntry("reason", "name-invalid");
             shop.awaitStatus(readable, "COMPLETED");
         }
     }
 
     @Test
     void snoozeAndUnavailableUseNoAttempt(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(Effects.handler("ship", command -> switch (runs.incrementAndGet()) {
+            shop.executor(EffectHandlers.handler("ship", command -> switch (runs.incrementAndGet()) {
                 case 1 -> Result.snooze(Instant.now().plusMillis(300));
                 case 2 -> Result.unavailable("carrier", Duration.ofMillis(100));
                 default -> Result.success();
             }));
-            UUID id = shop.due("ship", "o-1");
-            assertThat(shop.answersTo(id, 1).get(0))
+            UUID id = shop.sendDue("ship", "o-1");
+            assertThat(shop.repliesTo(id, 1).get(0))
                     .containsEntry("tailrace-kind", "failed")
                     .containsEntry("tailrace-attempt", "0")
                     .doesNotContainKey("tailrace-error-class");
-            shop.release(shop.answerRecordsTo(id, 1).get(0));
-            assertThat(shop.answersTo(id, 2).get(1))
+            shop.dispatch(shop.replyRecordsTo(id, 1).get(0));
+            assertThat(shop.repliesTo(id, 2).get(1))
                     .containsEntry("tailrace-attempt", "0")
                     .containsEntry("tailrace-error-message", "carrier is unavailable");
-            shop.release(shop.answerRecordsTo(id, 2).get(1));
+            shop.dispatch(shop.replyRecordsTo(id, 2).get(1));
             assertThat(shop.awaitStatus(id, "COMPLETED"))
                     .containsEntry("attempts", "0")
                     .containsEntry("turn", "2");
@@ -175,11 +177,11 @@ class CommandExecutorTest {
 
     @Test
     void defersEarlyCommandsAndSkipsCancelledOnes(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            shop.executor(Effects.succeeding("ship"));
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            shop.executor(EffectHandlers.succeeding("ship"));
             UUID cancelled = shop.insert("ship", "o-1");
             stack.execute("SELECT tailrace.cancel_command('" + cancelled + "')");
-            shop.due(cancelled, "ship", "o-1", 0);
+            shop.sendDue(cancelled, "ship", "o-1", 0);
             UUID soon = shop.insert("ship", "o-1");
             UUID later = shop.insert("ship", "o-1");
             UUID never = shop.insert("ship", "o-1");
@@ -190,73 +192,74 @@ class CommandExecutorTest {
                             + later + "'",
                     "UPDATE tailrace.internal_command SET run_at = 'infinity' WHERE id = '" + never + "'");
             for (UUID id : List.of(later, never, soon)) {
-                shop.due(id, "ship", "o-1", 0);
+                shop.sendDue(id, "ship", "o-1", 0);
             }
-            UUID now = shop.due("ship", "o-1");
+            UUID now = shop.sendDue("ship", "o-1");
             shop.awaitStatus(now, "COMPLETED");
             shop.awaitStatus(soon, "COMPLETED");
-            Map<String, @Nullable String> early = shop.answersTo(later, 1).get(0);
+            Map<String, @Nullable String> early = shop.repliesTo(later, 1).get(0);
             assertThat(early)
                     .containsEntry("tailrace-kind", "early")
                     .containsEntry("tailrace-turn", "0")
                     .doesNotContainKey("tailrace-place");
             assertThat(Long.parseLong(String.valueOf(early.get("tailrace-wait"))))
                     .isBetween(3_500_000L, 3_600_000L);
-            assertThat(shop.answersTo(never, 1).get(0)).containsEntry("tailrace-kind", "early");
+            assertThat(shop.repliesTo(never, 1).get(0)).containsEntry("tailrace-kind", "early");
             assertThat(shop.row(later)).containsEntry("turn", "0").containsEntry("place", null);
             assertThat(shop.effects(cancelled)).isZero();
-            assertThat(Shop.idsOf(shop.allAnswers(), Kind.BEHIND)).isEmpty();
-            shop.awaitAllPassed();
+            assertThat(ExecutorFixture.idsOf(shop.allReplies(), RecordKind.BEHIND))
+                    .isEmpty();
+            shop.awaitAllCommitted();
         }
     }
 
     @Test
     void waitsForUncommittedRowAndReportsRolledBackRowAsGone(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            shop.executor(Effects.succeeding("ship"));
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            shop.executor(EffectHandlers.succeeding("ship"));
             try (Connection open = stack.connect();
-                    Connection undone = stack.connect()) {
+                    Connection rolledBack = stack.connect()) {
                 open.setAutoCommit(false);
-                undone.setAutoCommit(false);
-                UUID unseen = Shop.insert(open, "ship", "o-1");
-                shop.due(unseen, "ship", "o-1", 0, xid32(open));
-                UUID gone = Shop.insert(undone, "ship", "o-2");
-                long aborted = xid32(undone);
-                undone.rollback();
-                shop.due(gone, "ship", "o-2", 0, aborted);
-                assertThat(shop.answersTo(gone, 1).get(0))
+                rolledBack.setAutoCommit(false);
+                UUID uncommitted = ExecutorFixture.insert(open, "ship", "o-1");
+                shop.sendDue(uncommitted, "ship", "o-1", 0, xid32(open));
+                UUID gone = ExecutorFixture.insert(rolledBack, "ship", "o-2");
+                long aborted = xid32(rolledBack);
+                rolledBack.rollback();
+                shop.sendDue(gone, "ship", "o-2", 0, aborted);
+                assertThat(shop.repliesTo(gone, 1).get(0))
                         .containsEntry("tailrace-kind", "dead")
                         .containsEntry("tailrace-reason", "row-gone")
                         .containsEntry(
                                 "tailrace-error-message", "the row is not in its table; its transaction is aborted");
                 // The key of the rolled-back row continues, while the uncommitted row still waits.
-                UUID next = shop.due("ship", "o-2");
+                UUID next = shop.sendDue("ship", "o-2");
                 shop.awaitStatus(next, "COMPLETED");
-                assertThat(shop.allAnswers()).hasSize(1);
+                assertThat(shop.allReplies()).hasSize(1);
                 open.commit();
-                shop.awaitStatus(unseen, "COMPLETED");
-                assertThat(shop.effects(unseen)).isEqualTo(1);
+                shop.awaitStatus(uncommitted, "COMPLETED");
+                assertThat(shop.effects(uncommitted)).isEqualTo(1);
             }
-            shop.awaitAllPassed();
+            shop.awaitAllCommitted();
         }
     }
 
     /** A transaction marker has an offset, which retention deletes like that of a record. */
     @Test
     void resumesPartitionEmptiedByRetention(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            DueTopics topics = new DueTopics(shop);
-            CommandExecutor first = shop.executor(Effects.succeeding("ship"));
-            shop.awaitStatus(shop.due("ship", "o-1"), "COMPLETED");
-            topics.endTransactions();
-            shop.awaitUntil(topics::areRead);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            CommandTopicsFixture topics = new CommandTopicsFixture(shop);
+            CommandExecutor first = shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitStatus(shop.sendDue("ship", "o-1"), "COMPLETED");
+            topics.appendTransactionMarkers();
+            shop.awaitUntil(topics::isFullyConsumed);
             first.close();
 
             // Released versions committed the offset in front of the marker.
-            topics.standBeforeMarkers();
+            topics.rewindBeforeMarkers();
             topics.deleteRecords();
-            CommandExecutor second = shop.executor(Effects.succeeding("ship"));
-            shop.awaitStatus(shop.due("ship", "o-1"), "COMPLETED");
+            CommandExecutor second = shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitStatus(shop.sendDue("ship", "o-1"), "COMPLETED");
             assertThat(second.health().state()).isEqualTo(Health.State.READY);
         }
     }

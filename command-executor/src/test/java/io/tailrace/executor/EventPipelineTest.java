@@ -55,12 +55,12 @@ class EventPipelineTest {
     record Numbered(int n) {}
 
     /** A handler that requires a role and validates its payload. */
-    private record Guarded(
+    private record ValidatingHandler(
             ConcurrentLinkedQueue<String> seen,
             String event,
             Optional<Versions> versions,
             Set<String> roles,
-            int wanted)
+            int expected)
             implements EventPayloadHandler<Numbered> {
 
         @Override
@@ -81,7 +81,7 @@ class EventPipelineTest {
         @Override
         public Optional<String> problemIn(Numbered payload) {
             seen.add("checked");
-            return payload.n() == wanted ? Optional.empty() : Optional.of("n is not " + wanted);
+            return payload.n() == expected ? Optional.empty() : Optional.of("n is not " + expected);
         }
 
         @Override
@@ -102,15 +102,15 @@ class EventPipelineTest {
     }
 
     /** An executor fixture with a {@code billing} subscription. */
-    private static final class Billing implements AutoCloseable {
+    private static final class SubscriptionFixture implements AutoCloseable {
 
-        final Shop shop;
+        final ExecutorFixture shop;
         final String topic;
         final ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
         RouterConfig router;
 
-        Billing(Stack stack) throws SQLException {
-            this.shop = Shop.open(stack);
+        SubscriptionFixture(Stack stack) throws SQLException {
+            this.shop = ExecutorFixture.open(stack);
             this.topic = stack.createTopic("events.shop", 1);
             this.router = shop.config.router();
         }
@@ -118,9 +118,9 @@ class EventPipelineTest {
         CommandExecutor executor(MissingConfig missing, Handlers.Builder handlers) {
             TailraceConfig config = shop.config
                     .with(router)
-                    .subscribing(
-                            List.of(new SubscriptionConfig(BILLING, List.of("shop.*"), From.EARLIEST, 4, Configs.QUICK)
-                                    .with(missing)));
+                    .subscribing(List.of(new SubscriptionConfig(
+                                    BILLING, List.of("shop.*"), From.EARLIEST, 4, ExecutorTestConfigs.FAST_RETRY)
+                            .with(missing)));
             CommandExecutor executor = shop.executor(config, new SimpleMeterRegistry(), handlers.build());
             Awaitility.await()
                     .atMost(Duration.ofMinutes(2))
@@ -128,46 +128,50 @@ class EventPipelineTest {
             return executor;
         }
 
-        UUID comes(String name, Map<HeaderName, String> more) {
+        UUID send(String name, Map<HeaderName, String> extraHeaders) {
             UUID id = UUID.randomUUID();
-            shop.routed(topic, id, name, null, more);
+            shop.sendEvent(topic, id, name, null, extraHeaders);
             return id;
         }
 
-        UUID comesTo(String where, String name) {
+        UUID sendTo(String destination, String name) {
             UUID id = UUID.randomUUID();
-            shop.routed(where, id, name, null, Map.of());
+            shop.sendEvent(destination, id, name, null, Map.of());
             return id;
         }
 
         /** Sends a backdated event. The topic must be empty. */
-        UUID comesTo(String where, String name, Duration ago) throws Exception {
-            UUID id = comesTo(where, name);
-            ConsumerRecord<byte[], byte[]> now =
-                    shop.stack.reader().awaitCount(1, Shop.PATIENCE, where).get(0);
+        UUID sendTo(String destination, String name, Duration ago) throws Exception {
+            UUID id = sendTo(destination, name);
+            ConsumerRecord<byte[], byte[]> now = shop.stack
+                    .reader()
+                    .awaitCount(1, ExecutorFixture.TIMEOUT, destination)
+                    .get(0);
             try (Admin admin = shop.stack.admin();
                     KafkaProducer<byte[], byte[]> router =
                             new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
-                admin.deleteRecords(Map.of(new TopicPartition(where, 0), RecordsToDelete.beforeOffset(-1)))
+                admin.deleteRecords(Map.of(new TopicPartition(destination, 0), RecordsToDelete.beforeOffset(-1)))
                         .all()
                         .get();
                 long then = now.timestamp() - ago.toMillis();
-                router.send(new ProducerRecord<>(where, 0, then, now.key(), now.value(), now.headers()))
+                router.send(new ProducerRecord<>(destination, 0, then, now.key(), now.value(), now.headers()))
                         .get();
             }
             return id;
         }
 
         RouterConfig routes(Rule... rules) {
-            return shop.config.router().with(new RoutesConfig(Default.CONTEXT, List.of(rules)), Configs.QUICK);
+            return shop.config
+                    .router()
+                    .with(new RoutesConfig(Default.CONTEXT, List.of(rules)), ExecutorTestConfigs.FAST_RETRY);
         }
 
         EventHandler handler(String event) {
-            return new Guarded(seen, event, Optional.empty(), Set.of(), 1);
+            return new ValidatingHandler(seen, event, Optional.empty(), Set.of(), 1);
         }
 
         String row(UUID id) throws SQLException {
-            return text(
+            return queryText(
                     "SELECT status || ' turn=' || turn || ' attempts=' || attempts || ' hold=' || coalesce(hold, '') || ' reason='"
                             + " || coalesce(reason, '') FROM tailrace.delivery WHERE event_id = '" + id + "'");
         }
@@ -176,7 +180,7 @@ class EventPipelineTest {
             shop.awaitUntil(() -> row(id).startsWith(row));
         }
 
-        String text(String sql) throws SQLException {
+        String queryText(String sql) throws SQLException {
             try (Connection connection = shop.stack.connect();
                     PreparedStatement select = connection.prepareStatement(sql);
                     ResultSet rows = select.executeQuery()) {
@@ -185,14 +189,15 @@ class EventPipelineTest {
         }
 
         /** Redelivers the event as its lane would. */
-        void release(UUID id, String name) throws SQLException {
-            String turn = text("SELECT turn FROM tailrace.delivery WHERE hold IS NULL AND event_id = '" + id + "'");
-            Map<HeaderName, String> released = Map.of(
+        void dispatch(UUID id, String name) throws SQLException {
+            String revision =
+                    queryText("SELECT turn FROM tailrace.delivery WHERE hold IS NULL AND event_id = '" + id + "'");
+            Map<HeaderName, String> headers = Map.of(
                     HeaderName.KIND, "redelivery",
                     HeaderName.PLACE, "1:0",
-                    HeaderName.TURN, turn,
+                    HeaderName.TURN, revision,
                     HeaderName.PAYLOAD, "inline");
-            shop.routed(shop.config.topicNames().redelivery(BILLING), id, name, null, released);
+            shop.sendEvent(shop.config.topicNames().redelivery(BILLING), id, name, null, headers);
         }
 
         @Override
@@ -203,8 +208,8 @@ class EventPipelineTest {
 
     @Test
     void runsRoleCheckThenValidationThenInterceptors(Stack stack) throws Exception {
-        try (Billing billing = new Billing(stack)) {
-            EventInterceptor own = (event, next) -> {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
+            EventInterceptor interceptor = (event, next) -> {
                 billing.seen.add("own of " + event.subscription() + " " + event.name());
                 write(event);
                 Result result = next.proceed();
@@ -213,33 +218,36 @@ class EventPipelineTest {
             billing.executor(
                     MissingConfig.DEFAULT,
                     Handlers.builder()
-                            .add(new Guarded(
+                            .add(new ValidatingHandler(
                                     billing.seen, "shop.forbidden", Optional.empty(), Set.of("owner", "auditor"), 7))
-                            .add(new Guarded(billing.seen, "shop.refused", Optional.empty(), Set.of("admin"), 7))
-                            .add(new Guarded(billing.seen, "shop.*", Optional.empty(), Set.of("admin", "owner"), 1))
-                            .add(own));
+                            .add(new ValidatingHandler(
+                                    billing.seen, "shop.refused", Optional.empty(), Set.of("admin"), 7))
+                            .add(new ValidatingHandler(
+                                    billing.seen, "shop.*", Optional.empty(), Set.of("admin", "owner"), 1))
+                            .add(interceptor));
             Map<HeaderName, String> byAdmin = Map.of(HeaderName.CE_USERROLES, "clerk,admin");
             // The payload is invalid too, but the role is checked first.
-            UUID forbidden = billing.comes("shop.forbidden", byAdmin);
+            UUID forbidden = billing.send("shop.forbidden", byAdmin);
             billing.await(forbidden, "DEAD turn=1 attempts=1 hold= reason=rejected");
-            assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + forbidden + "'"))
+            assertThat(billing.queryText(
+                            "SELECT last_error FROM tailrace.delivery WHERE event_id = '" + forbidden + "'"))
                     .contains(
                             "the handler needs one of the roles auditor, owner, but the user who published the row has none of them");
             assertThat(billing.seen).isEmpty();
 
-            UUID refused = billing.comes("shop.refused", byAdmin);
+            UUID refused = billing.send("shop.refused", byAdmin);
             billing.await(refused, "DEAD turn=1 attempts=1 hold= reason=rejected");
             assertThat(billing.seen).containsExactly("checked");
             billing.seen.clear();
 
-            UUID allowed = billing.comes("shop.allowed", byAdmin);
+            UUID allowed = billing.send("shop.allowed", byAdmin);
             billing.await(allowed, "COMPLETED");
             assertThat(billing.seen).containsExactly("checked", "own of billing shop.allowed", "handled 1 1");
             assertThat(billing.shop.effects(allowed))
                     .as("effects of handler and interceptor")
                     .isEqualTo(2);
 
-            UUID vetoed = billing.comes("shop.vetoed", byAdmin);
+            UUID vetoed = billing.send("shop.vetoed", byAdmin);
             billing.await(vetoed, "DEAD");
             assertThat(billing.shop.effects(refused) + billing.shop.effects(forbidden) + billing.shop.effects(vetoed))
                     .as("effects of rejected events are rolled back")
@@ -249,12 +257,13 @@ class EventPipelineTest {
 
     @Test
     void upcastsOlderVersionsToHandlerVersion(Stack stack) throws Exception {
-        try (Billing billing = new Billing(stack)) {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             billing.executor(
                     MissingConfig.DEFAULT,
                     Handlers.builder()
-                            .add(new Guarded(billing.seen, "shop.shipped", Optional.of(Versions.upTo(2)), Set.of(), 41))
-                            .add(new Guarded(billing.seen, "shop.*", Optional.empty(), Set.of(), 1))
+                            .add(new ValidatingHandler(
+                                    billing.seen, "shop.shipped", Optional.of(Versions.upTo(2)), Set.of(), 41))
+                            .add(new ValidatingHandler(billing.seen, "shop.*", Optional.empty(), Set.of(), 1))
                             .add(Upcaster.ofEvent(
                                     "shop.shipped",
                                     1,
@@ -264,11 +273,11 @@ class EventPipelineTest {
                             .add(Upcaster.of("shop.shipped", 1, payload -> {
                                 throw new IllegalStateException("not of the event");
                             })));
-            UUID first = billing.comes("shop.shipped", Map.of());
+            UUID first = billing.send("shop.shipped", Map.of());
             billing.await(first, "COMPLETED");
-            UUID second = billing.comes("shop.shipped", Map.of(HeaderName.CE_EVENTVERSION, "2"));
+            UUID second = billing.send("shop.shipped", Map.of(HeaderName.CE_EVENTVERSION, "2"));
             billing.await(second, "DEAD turn=1 attempts=1 hold= reason=rejected");
-            UUID third = billing.comes("shop.shipped", Map.of(HeaderName.CE_EVENTVERSION, "3"));
+            UUID third = billing.send("shop.shipped", Map.of(HeaderName.CE_EVENTVERSION, "3"));
             billing.await(third, "COMPLETED");
             assertThat(billing.seen)
                     .as("the second event already has the target version and is not upcast")
@@ -285,15 +294,15 @@ class EventPipelineTest {
                 }
             }
         }
-        try (Billing billing = new Billing(stack)) {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             billing.executor(
                     MissingConfig.DEFAULT,
                     Handlers.builder()
                             .add(EventHandler.of(
                                     BILLING, "shop.named", Named.class, (payload, event) -> Result.success())));
-            UUID id = billing.comes("shop.named", Map.of());
+            UUID id = billing.send("shop.named", Map.of());
             billing.await(id, "DEAD turn=1 attempts=1 hold= reason=payload-unreadable");
-            assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + id + "'"))
+            assertThat(billing.queryText("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + id + "'"))
                     .contains(Named.class.getName() + " rejected the value")
                     .doesNotContain("its n is");
         }
@@ -301,15 +310,15 @@ class EventPipelineTest {
 
     @Test
     void pausedSubscriptionStaysPausedAcrossRestartUntilResumed(Stack stack) throws Exception {
-        try (Billing billing = new Billing(stack)) {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             stack.execute("SELECT tailrace.pause_events('billing')", "SELECT tailrace.pause_commands('shop.other')");
             CommandExecutor first =
                     billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
-            UUID id = billing.comes("shop.paid", Map.of());
+            UUID id = billing.send("shop.paid", Map.of());
             billing.await(id, "PENDING turn=1 attempts=0 hold=shop.paid");
             first.close();
             billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
-            UUID later = billing.comes("shop.other", Map.of());
+            UUID later = billing.send("shop.other", Map.of());
             billing.await(later, "PENDING turn=1 attempts=0 hold=shop.other");
             assertThat(billing.seen).isEmpty();
 
@@ -317,8 +326,8 @@ class EventPipelineTest {
             billing.await(id, "PENDING turn=2 attempts=0 hold= ");
             // Pausing commands of the same name does not affect events.
             billing.await(later, "PENDING turn=2 attempts=0 hold= ");
-            billing.release(id, "shop.paid");
-            billing.release(later, "shop.other");
+            billing.dispatch(id, "shop.paid");
+            billing.dispatch(later, "shop.other");
             billing.await(id, "COMPLETED turn=2 attempts=0");
             billing.await(later, "COMPLETED turn=2 attempts=0");
             assertThat(billing.shop.count("SELECT count(*) FROM tailrace.pause WHERE subscription = 'commands'"))
@@ -329,51 +338,52 @@ class EventPipelineTest {
     /** Also checks that events remaining in a topic that is no longer routed are handled. */
     @Test
     void changedRoutesAreFollowedWithoutARestart(Stack stack) throws Exception {
-        try (Billing billing = new Billing(stack)) {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             String orders = stack.createTopic("orders", 1);
-            RouterConfig atFirst = billing.router;
+            RouterConfig original = billing.router;
             billing.router = billing.routes(new Rule("shop.moved", orders));
             CommandExecutor first =
                     billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
             first.close();
 
-            UUID left = billing.comesTo(orders, "shop.moved");
-            billing.router = atFirst;
+            UUID left = billing.sendTo(orders, "shop.moved");
+            billing.router = original;
             CommandExecutor second =
                     billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
             billing.await(left, "COMPLETED");
 
             // Each event is in both topics now. The inbox has forgotten what was handled a month ago.
             String next = stack.createTopic("next", 1);
-            UUID old = billing.comesTo(next, "shop.moved", Duration.ofDays(29));
-            UUID young = billing.comesTo(next, "shop.moved");
+            UUID old = billing.sendTo(next, "shop.moved", Duration.ofDays(29));
+            UUID recent = billing.sendTo(next, "shop.moved");
             second.reload(billing.routes(new Rule("shop.moved", next).withLegacyTopic(orders)));
-            billing.await(young, "COMPLETED");
+            billing.await(recent, "COMPLETED");
             assertThat(billing.row(old)).isEqualTo("none");
         }
     }
 
     @Test
     void eventWithMissingOrDisabledHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
-        try (Billing billing = new Billing(stack)) {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             CommandExecutor old = billing.executor(
                     new MissingConfig(MissingHandler.WAIT, Map.of("shop.closed", "the port is closed")),
                     Handlers.builder().add(billing.handler("shop.closed")));
-            UUID missing = billing.comes("shop.new", Map.of());
-            UUID off = billing.comes("shop.closed", Map.of());
+            UUID missing = billing.send("shop.new", Map.of());
+            UUID disabled = billing.send("shop.closed", Map.of());
             billing.await(missing, "PENDING turn=1 attempts=0 hold=shop.new");
-            billing.await(off, "PENDING turn=1 attempts=0 hold=shop.closed");
-            assertThat(billing.text("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + off + "'"))
+            billing.await(disabled, "PENDING turn=1 attempts=0 hold=shop.closed");
+            assertThat(billing.queryText(
+                            "SELECT last_error FROM tailrace.delivery WHERE event_id = '" + disabled + "'"))
                     .contains("shop.closed is switched off: the port is closed");
             old.close();
 
             billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("shop.*")));
             billing.await(missing, "PENDING turn=2 attempts=0 hold= ");
-            billing.await(off, "PENDING turn=2 attempts=0 hold= ");
-            billing.release(missing, "shop.new");
-            billing.release(off, "shop.closed");
+            billing.await(disabled, "PENDING turn=2 attempts=0 hold= ");
+            billing.dispatch(missing, "shop.new");
+            billing.dispatch(disabled, "shop.closed");
             billing.await(missing, "COMPLETED turn=2 attempts=0");
-            billing.await(off, "COMPLETED turn=2 attempts=0");
+            billing.await(disabled, "COMPLETED turn=2 attempts=0");
             assertThat(billing.shop.count("SELECT count(*) FROM tailrace.pause"))
                     .isZero();
         }

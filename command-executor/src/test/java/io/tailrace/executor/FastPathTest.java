@@ -51,10 +51,10 @@ class FastPathTest {
     private static final String BILLING = "billing";
 
     /** Writes its effect, then blocks, fails or succeeds as configured for the event. */
-    private static final class Billing implements EventHandler {
+    private static final class BillingHandler implements EventHandler {
 
         final Map<UUID, CountDownLatch> entered = new ConcurrentHashMap<>();
-        final Map<UUID, CountDownLatch> leaves = new ConcurrentHashMap<>();
+        final Map<UUID, CountDownLatch> exitLatches = new ConcurrentHashMap<>();
         final Set<UUID> failing = ConcurrentHashMap.newKeySet();
         volatile Map<String, String> logged = Map.of();
 
@@ -82,34 +82,34 @@ class FastPathTest {
                 insert.executeUpdate();
             }
             event.commands().schedule(event.connection(), io.tailrace.client.Command.of("caused-" + event.id()));
-            CountDownLatch here = entered.get(event.id());
-            if (here != null) {
-                here.countDown();
-                Objects.requireNonNull(leaves.get(event.id())).await(1, TimeUnit.MINUTES);
+            CountDownLatch entryLatch = entered.get(event.id());
+            if (entryLatch != null) {
+                entryLatch.countDown();
+                Objects.requireNonNull(exitLatches.get(event.id())).await(1, TimeUnit.MINUTES);
             }
             return failing.contains(event.id()) ? Result.failure("it is told to") : Result.success();
         }
     }
 
     /** A running subscription executor and a fast path that share one handler. */
-    private static final class Two implements AutoCloseable {
+    private static final class FastPathFixture implements AutoCloseable {
 
-        final Billing billing = new Billing();
+        final BillingHandler billing = new BillingHandler();
         final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-        final SimpleMeterRegistry own = new SimpleMeterRegistry();
+        final SimpleMeterRegistry fastPathMeters = new SimpleMeterRegistry();
         final PGSimpleDataSource database = new PGSimpleDataSource();
-        final Shop shop;
+        final ExecutorFixture shop;
         final String topic;
         final FastPath fast;
 
-        Two(Stack stack) throws SQLException {
-            this.shop = Shop.open(stack, Configs.withTimeout(Duration.ofMinutes(1)));
+        FastPathFixture(Stack stack) throws SQLException {
+            this.shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(1)));
             this.topic = stack.createTopic("events.shop", 1);
             database.setUrl(stack.jdbcUrl());
             TailraceConfig config = shop.config.subscribing(List.of(
                     new SubscriptionConfig(BILLING, List.of("shop.*")), new SubscriptionConfig("other", List.of("*"))));
             Handlers handlers = Handlers.builder().add(billing).build();
-            this.fast = new FastPath(config, BILLING, handlers, own, Clock.systemUTC());
+            this.fast = new FastPath(config, BILLING, handlers, fastPathMeters, Clock.systemUTC());
             CommandExecutor executor = shop.executor(config, meters, handlers);
             Awaitility.await()
                     .atMost(Duration.ofMinutes(2))
@@ -138,8 +138,8 @@ class FastPathTest {
             return fast.dispatch(database, List.of(id)).get(0);
         }
 
-        void comes(UUID id) {
-            shop.routed(topic, id, "shop.ordered", null, Map.of());
+        void sendViaKafka(UUID id) {
+            shop.sendEvent(topic, id, "shop.ordered", null, Map.of());
         }
 
         void awaitOutcome(String outcome, int times) {
@@ -147,8 +147,8 @@ class FastPathTest {
         }
 
         /** Makes the handler block on this event. */
-        void hold(UUID id) {
-            billing.leaves.put(id, new CountDownLatch(1));
+        void block(UUID id) {
+            billing.exitLatches.put(id, new CountDownLatch(1));
             billing.entered.put(id, new CountDownLatch(1));
         }
 
@@ -157,11 +157,11 @@ class FastPathTest {
                     .isTrue();
         }
 
-        void release(UUID id) {
-            Objects.requireNonNull(billing.leaves.get(id)).countDown();
+        void unblock(UUID id) {
+            Objects.requireNonNull(billing.exitLatches.get(id)).countDown();
         }
 
-        String text(String sql) throws SQLException {
+        String queryText(String sql) throws SQLException {
             try (Connection connection = database.getConnection();
                     PreparedStatement select = connection.prepareStatement(sql);
                     ResultSet row = select.executeQuery()) {
@@ -171,7 +171,7 @@ class FastPathTest {
         }
 
         String row(UUID id) throws SQLException {
-            return text("SELECT coalesce(max(status || ' turn=' || turn || ' attempts=' || attempts), 'none')"
+            return queryText("SELECT coalesce(max(status || ' turn=' || turn || ' attempts=' || attempts), 'none')"
                     + " FROM tailrace.delivery WHERE event_id = '" + id + "'");
         }
 
@@ -184,65 +184,65 @@ class FastPathTest {
 
     @Test
     void secondDeliveryIsDeduplicatedOnEitherPath(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID fastFirst = two.publish(null);
             assertThat(two.dispatch(fastFirst).outcome()).isEqualTo(Outcome.HANDLED);
             assertThat(two.row(fastFirst)).isEqualTo("COMPLETED turn=0 attempts=0");
-            two.comes(fastFirst);
+            two.sendViaKafka(fastFirst);
             two.awaitOutcome("settled", 1);
             assertThat(two.dispatch(fastFirst).outcome()).isEqualTo(Outcome.DUPLICATE);
 
-            UUID slowFirst = two.publish(null);
-            two.comes(slowFirst);
+            UUID kafkaFirst = two.publish(null);
+            two.sendViaKafka(kafkaFirst);
             two.awaitOutcome("completed", 1);
-            assertThat(two.dispatch(slowFirst).outcome()).isEqualTo(Outcome.DUPLICATE);
+            assertThat(two.dispatch(kafkaFirst).outcome()).isEqualTo(Outcome.DUPLICATE);
 
-            for (UUID id : List.of(fastFirst, slowFirst)) {
+            for (UUID id : List.of(fastFirst, kafkaFirst)) {
                 assertThat(two.shop.effects(id)).isEqualTo(1);
                 assertThat(two.shop.count("SELECT count(*) FROM tailrace.internal_command WHERE command_name = 'caused-"
                                 + id + "' AND causation_id = '" + id + "'"))
                         .as("commands scheduled by the handler")
                         .isEqualTo(1);
             }
-            assertThat(two.text("SELECT min(note) FROM effect WHERE command = '" + fastFirst + "'"))
+            assertThat(two.queryText("SELECT min(note) FROM effect WHERE command = '" + fastFirst + "'"))
                     .as("origin and payload of the row")
                     .isEqualTo("u7 {\"n\": 1}");
-            assertThat(Shop.count(two.own, "tailrace.executor.fast.path", "outcome", "handled"))
+            assertThat(ExecutorFixture.count(two.fastPathMeters, "tailrace.executor.fast.path", "outcome", "handled"))
                     .isEqualTo(1);
-            assertThat(Shop.count(two.own, "tailrace.executor.fast.path", "outcome", "duplicate"))
+            assertThat(ExecutorFixture.count(two.fastPathMeters, "tailrace.executor.fast.path", "outcome", "duplicate"))
                     .isEqualTo(2);
         }
     }
 
     @Test
     void concurrentDeliveriesRunHandlerOnce(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID fastFirst = two.publish(null);
-            two.hold(fastFirst);
+            two.block(fastFirst);
             CompletableFuture<Dispatched> dispatched = CompletableFuture.supplyAsync(() -> two.dispatch(fastFirst));
             two.awaitEntered(fastFirst);
-            two.comes(fastFirst);
+            two.sendViaKafka(fastFirst);
             two.shop.awaitMeter(two.meters, "tailrace.executor.stepped.back", "why", "busy", 1);
-            two.release(fastFirst);
+            two.unblock(fastFirst);
             assertThat(dispatched.get(1, TimeUnit.MINUTES).outcome()).isEqualTo(Outcome.HANDLED);
             two.awaitOutcome("settled", 1);
 
-            UUID slowFirst = two.publish(null);
-            two.hold(slowFirst);
-            two.comes(slowFirst);
-            two.awaitEntered(slowFirst);
-            assertThat(two.dispatch(slowFirst).outcome()).isEqualTo(Outcome.RUNNING);
-            two.release(slowFirst);
+            UUID kafkaFirst = two.publish(null);
+            two.block(kafkaFirst);
+            two.sendViaKafka(kafkaFirst);
+            two.awaitEntered(kafkaFirst);
+            assertThat(two.dispatch(kafkaFirst).outcome()).isEqualTo(Outcome.RUNNING);
+            two.unblock(kafkaFirst);
             two.awaitOutcome("completed", 1);
 
             assertThat(two.shop.effects(fastFirst)).isEqualTo(1);
-            assertThat(two.shop.effects(slowFirst)).isEqualTo(1);
+            assertThat(two.shop.effects(kafkaFirst)).isEqualTo(1);
         }
     }
 
     @Test
     void failureRollsBackAndUsesNoAttempt(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
             two.billing.failing.add(id);
             Dispatched failed = two.dispatch(id);
@@ -252,10 +252,10 @@ class FastPathTest {
             assertThat(two.shop.effects(id)).isZero();
 
             // Only a failure in the subscription counts. After it, the fast path skips the event.
-            two.comes(id);
+            two.sendViaKafka(id);
             two.awaitOutcome("failed", 1);
             assertThat(two.row(id)).isEqualTo("PENDING turn=1 attempts=1");
-            assertThat(Shop.count(two.meters, "tailrace.executor.attempts", "name", "shop.ordered"))
+            assertThat(ExecutorFixture.count(two.meters, "tailrace.executor.attempts", "name", "shop.ordered"))
                     .isEqualTo(1);
             two.billing.failing.clear();
             assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.WAITING);
@@ -266,9 +266,9 @@ class FastPathTest {
             two.billing.failing.add(next);
             two.dispatch(next);
             two.billing.failing.clear();
-            two.comes(next);
+            two.sendViaKafka(next);
             two.awaitOutcome("completed", 1);
-            assertThat(two.text("SELECT max(attempt)::text FROM effect WHERE command = '" + next + "'"))
+            assertThat(two.queryText("SELECT max(attempt)::text FROM effect WHERE command = '" + next + "'"))
                     .as("the fast path failure did not count as an attempt")
                     .isEqualTo("1");
         }
@@ -276,7 +276,7 @@ class FastPathTest {
 
     @Test
     void leavesPausedEventToSubscription(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
             stack.execute("SELECT tailrace.pause_events('billing', 'shop.ordered')");
             assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.WAITING);
@@ -289,10 +289,10 @@ class FastPathTest {
     /** An application that shuts down relies on the interrupt flag. */
     @Test
     void interruptAbortsDispatchAndPreservesFlag(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID running = two.publish(null);
             UUID next = two.publish(null);
-            two.hold(running);
+            two.block(running);
             CompletableFuture<Boolean> isInterrupted = new CompletableFuture<>();
             List<Dispatched> dispatched = new CopyOnWriteArrayList<>();
             Thread caller = new Thread(() -> {
@@ -310,7 +310,7 @@ class FastPathTest {
 
     @Test
     void preservesCallerMdc(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
             MDC.put("request", "r-1");
             try {
@@ -328,24 +328,24 @@ class FastPathTest {
 
     @Test
     void reportsHandledWhenConnectionIsLostAfterCommit(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
             DataSource losing = proxy(
                     DataSource.class,
-                    (proxy, method, arguments) -> lostByItsCommit(two.database.getConnection(), stack));
+                    (proxy, method, arguments) -> terminatedAfterCommit(two.database.getConnection(), stack));
             assertThat(two.fast.dispatch(losing, List.of(id)))
                     .containsExactly(new Dispatched(id, Outcome.HANDLED, Optional.empty()));
             assertThat(two.shop.effects(id)).isEqualTo(1);
         }
     }
 
-    private static Connection lostByItsCommit(Connection real, Stack stack) {
+    private static Connection terminatedAfterCommit(Connection real, Stack stack) {
         return proxy(Connection.class, (proxy, method, arguments) -> {
             Object result;
             try {
                 result = method.invoke(real, arguments);
-            } catch (InvocationTargetException thrown) {
-                throw thrown.getCause();
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
             }
             if (method.getName().equals("commit")) {
                 int session = real.unwrap(PGConnection.class).getBackendPID();
@@ -361,7 +361,7 @@ class FastPathTest {
 
     @Test
     void rejectsOrSkipsIneligibleEventsAndSubscriptions(Stack stack) throws Exception {
-        try (Two two = new Two(stack)) {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID keyed = two.publish("order-7");
             UUID unkeyed = two.publish(null);
             assertThatThrownBy(() -> two.fast.dispatch(two.database, List.of(unkeyed, keyed)))
@@ -374,24 +374,24 @@ class FastPathTest {
             try (Connection connection = two.database.getConnection()) {
                 connection.setAutoCommit(false);
                 UUID uncommitted = two.publish(connection, null);
-                UUID others = TailraceClient.create()
+                UUID unsubscribed = TailraceClient.create()
                         .outbox()
                         .publish(connection, Event.of("mail.sent").json("{}"));
                 assertThat(two.dispatch(uncommitted).outcome()).isEqualTo(Outcome.NOT_FOUND);
                 connection.commit();
-                assertThat(two.fast.dispatch(two.database, List.of(others, uncommitted, others)))
+                assertThat(two.fast.dispatch(two.database, List.of(unsubscribed, uncommitted, unsubscribed)))
                         .extracting(Dispatched::id, Dispatched::outcome)
                         .containsExactly(
-                                org.assertj.core.groups.Tuple.tuple(others, Outcome.NOT_TAKEN),
+                                org.assertj.core.groups.Tuple.tuple(unsubscribed, Outcome.NOT_TAKEN),
                                 org.assertj.core.groups.Tuple.tuple(uncommitted, Outcome.HANDLED));
             }
             Handlers handlers = Handlers.builder().add(two.billing).build();
             TailraceConfig config = two.shop.config.subscribing(List.of(
                     new SubscriptionConfig("other", List.of("*")), new SubscriptionConfig(BILLING, List.of("*"))));
-            assertThatThrownBy(() -> new FastPath(config, "biling", handlers, two.own, Clock.systemUTC()))
+            assertThatThrownBy(() -> new FastPath(config, "biling", handlers, two.fastPathMeters, Clock.systemUTC()))
                     .hasMessageContaining("biling")
                     .hasMessageContaining(BILLING);
-            assertThatThrownBy(() -> new FastPath(config, "other", handlers, two.own, Clock.systemUTC()))
+            assertThatThrownBy(() -> new FastPath(config, "other", handlers, two.fastPathMeters, Clock.systemUTC()))
                     .hasMessageContaining("no handler is registered for subscription 'other'");
         }
     }

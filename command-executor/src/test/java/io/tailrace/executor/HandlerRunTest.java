@@ -25,14 +25,14 @@ class HandlerRunTest {
 
     @Test
     void handlerCannotEndTransaction(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             ConcurrentLinkedQueue<String> refusals = new ConcurrentLinkedQueue<>();
             ConcurrentLinkedQueue<Connection> kept = new ConcurrentLinkedQueue<>();
             shop.executor(
-                    Effects.handler("ends", command -> {
+                    EffectHandlers.handler("ends", command -> {
                         Connection connection = command.connection();
                         kept.add(connection);
-                        List<Attempt> attempts = List.of(
+                        List<SqlCall> attempts = List.of(
                                 connection::commit,
                                 connection::rollback,
                                 connection::close,
@@ -48,27 +48,27 @@ class HandlerRunTest {
                                         .getConnection()
                                         .commit(),
                                 () -> connection.getMetaData().getConnection().commit());
-                        for (Attempt attempt : attempts) {
+                        for (SqlCall attempt : attempts) {
                             try {
-                                attempt.make();
-                            } catch (SQLException refused) {
-                                refusals.add(String.valueOf(refused.getMessage()));
+                                attempt.run();
+                            } catch (SQLException e) {
+                                refusals.add(String.valueOf(e.getMessage()));
                             }
                         }
                         return Result.success();
                     }),
-                    Effects.handler("savepoints", command -> {
+                    EffectHandlers.handler("savepoints", command -> {
                         Savepoint before = command.connection().setSavepoint("mine");
-                        Effects.write(command, "taken back");
+                        EffectHandlers.write(command, "taken back");
                         command.connection().rollback(before);
                         return Result.success();
                     }),
-                    Effects.handler("around", command -> {
+                    EffectHandlers.handler("around", command -> {
                         // Committing on the unwrapped connection loses the claim, which is reported as a failure.
                         command.connection().unwrap(Connection.class).commit();
                         return Result.success();
                     }),
-                    Effects.handler("swallows", command -> {
+                    EffectHandlers.handler("swallows", command -> {
                         try (Statement statement = command.connection().createStatement()) {
                             statement.execute("SELECT 1/0");
                         } catch (SQLException swallowed) {
@@ -76,20 +76,20 @@ class HandlerRunTest {
                         }
                         return Result.success();
                     }));
-            UUID ends = shop.due("ends", null);
-            UUID savepoints = shop.due("savepoints", null);
-            UUID around = shop.due("around", null);
-            UUID swallows = shop.due("swallows", null);
+            UUID ends = shop.sendDue("ends", null);
+            UUID savepoints = shop.sendDue("savepoints", null);
+            UUID around = shop.sendDue("around", null);
+            UUID swallows = shop.sendDue("swallows", null);
             shop.awaitStatus(ends, "COMPLETED");
             shop.awaitStatus(savepoints, "COMPLETED");
             assertThat(shop.effects(ends)).isEqualTo(1);
             assertThat(shop.effects(savepoints)).isEqualTo(1);
             assertThat(refusals.stream().filter(text -> text.contains("is refused")))
                     .hasSize(12);
-            assertThat(shop.answersTo(around, 1).get(0))
+            assertThat(shop.repliesTo(around, 1).get(0))
                     .containsEntry("tailrace-kind", "failed")
                     .containsEntry("tailrace-error-class", "TransactionGone");
-            assertThat(shop.answersTo(swallows, 1).get(0)).containsEntry("tailrace-kind", "failed");
+            assertThat(shop.repliesTo(swallows, 1).get(0)).containsEntry("tailrace-kind", "failed");
             assertThat(shop.effects(swallows)).isZero();
             assertThat(kept).allSatisfy(connection -> {
                 assertThat(connection).isNotNull();
@@ -99,45 +99,46 @@ class HandlerRunTest {
         }
     }
 
-    private interface Attempt {
-        void make() throws SQLException;
+    private interface SqlCall {
+        void run() throws SQLException;
     }
 
     @Test
     void timeoutUsesAttemptAndDoesNotBlockOtherKeys(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofMillis(500)))) {
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMillis(500)))) {
             CountDownLatch never = new CountDownLatch(1);
             shop.executor(
-                    Effects.handler("sleeps", command -> {
+                    EffectHandlers.handler("sleeps", command -> {
                         never.await();
                         return Result.success();
                     }),
-                    Effects.handler("queries", command -> {
+                    EffectHandlers.handler("queries", command -> {
                         try (Statement statement = command.connection().createStatement()) {
                             statement.execute("SELECT pg_sleep(60)");
                         }
                         return Result.success();
                     }),
-                    Effects.succeeding("quick"));
-            UUID sleeps = shop.due("sleeps", "a");
-            UUID queries = shop.due("queries", "b");
-            UUID quick = shop.due("quick", "c");
+                    EffectHandlers.succeeding("quick"));
+            UUID sleeps = shop.sendDue("sleeps", "a");
+            UUID queries = shop.sendDue("queries", "b");
+            UUID quick = shop.sendDue("quick", "c");
             shop.awaitStatus(quick, "COMPLETED");
-            assertThat(shop.answersTo(sleeps, 1).get(0))
+            assertThat(shop.repliesTo(sleeps, 1).get(0))
                     .containsEntry("tailrace-kind", "failed")
                     .containsEntry("tailrace-attempt", "1")
                     .containsEntry("tailrace-error-class", "Timeout");
-            assertThat(shop.answersTo(queries, 1).get(0)).containsEntry("tailrace-error-class", "Timeout");
+            assertThat(shop.repliesTo(queries, 1).get(0)).containsEntry("tailrace-error-class", "Timeout");
             assertThat(shop.effects(sleeps) + shop.effects(queries)).isZero();
         }
     }
 
     @Test
     void originReachesTheHandlerAndTheRowsItInserts(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             ConcurrentLinkedQueue<CommandContext> seen = new ConcurrentLinkedQueue<>();
             ConcurrentLinkedQueue<String> logged = new ConcurrentLinkedQueue<>();
-            shop.executor(Effects.handler("ship.v2", command -> {
+            shop.executor(EffectHandlers.handler("ship.v2", command -> {
                 seen.add(command);
                 logged.add(MDC.get("key"));
                 command.outbox()
@@ -150,7 +151,7 @@ class HandlerRunTest {
                                 io.tailrace.client.Command.of("bill").json("{}"));
                 return Result.success();
             }));
-            UUID id = shop.due("ship.v2", "o\n1");
+            UUID id = shop.sendDue("ship.v2", "o\n1");
             shop.awaitStatus(id, "COMPLETED");
             CommandContext command = seen.remove();
             assertThat(command.orderingKey()).contains("o\n1");
@@ -163,21 +164,21 @@ class HandlerRunTest {
             assertThat(command.version()).isEqualTo(2);
             assertThat(command.headers()).containsExactly(Map.entry("channel", "web"));
             assertThat(command.payload().orElseThrow().utf8()).isEqualTo("{\"n\": 1}");
-            String same =
+            String sameOrigin =
                     " WHERE tenant_id = 'acme' AND user_id = 'u7' AND user_roles = 'clerk,admin' AND correlation_id = 'c-1'"
                             + " AND causation_id = '" + id + "' AND traceparent LIKE '00-4bf9%'";
-            assertThat(shop.count("SELECT count(*) FROM tailrace.outbox" + same))
+            assertThat(shop.count("SELECT count(*) FROM tailrace.outbox" + sameOrigin))
                     .isEqualTo(1);
-            assertThat(shop.count(
-                            "SELECT count(*) FROM tailrace.internal_command" + same + " AND command_name = 'bill'"))
+            assertThat(shop.count("SELECT count(*) FROM tailrace.internal_command" + sameOrigin
+                            + " AND command_name = 'bill'"))
                     .isEqualTo(1);
         }
     }
 
     @Test
     void handlerCanScheduleSuccessorWithSameDedupKey(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            shop.executor(Effects.handler("tick", command -> {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            shop.executor(EffectHandlers.handler("tick", command -> {
                 command.commands()
                         .schedule(
                                 command.connection(),
@@ -189,7 +190,7 @@ class HandlerRunTest {
             }));
             UUID id = shop.insert("tick", null);
             stack.execute("UPDATE tailrace.internal_command SET dedup_key = 'the-tick' WHERE id = '" + id + "'");
-            shop.due(id, "tick", null, 0);
+            shop.sendDue(id, "tick", null, 0);
             shop.awaitStatus(id, "COMPLETED");
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(

@@ -33,50 +33,50 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class HoldsTest {
 
-    private static final String HELD = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'ship'";
+    private static final String COUNT_PAUSED = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'ship'";
 
     @Test
     void pauseSurvivesRestartAndResumeKeepsOrder(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("SELECT tailrace.pause_commands('ship', 'ops', 'stocktaking')");
-            CommandExecutor first = shop.executor(Effects.succeeding("ship"), Effects.succeeding("bill"));
-            UUID keyed = shop.due("ship", "o-1");
-            UUID unkeyed = shop.due("ship", null);
-            UUID behind = shop.due("bill", "o-1");
-            UUID other = shop.due("bill", "o-2");
-            assertHeld(shop, keyed);
-            assertHeld(shop, unkeyed);
-            assertThat(shop.answersTo(behind, 1).get(0)).containsEntry("tailrace-kind", "behind");
+            CommandExecutor first = shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
+            UUID keyed = shop.sendDue("ship", "o-1");
+            UUID unkeyed = shop.sendDue("ship", null);
+            UUID blocked = shop.sendDue("bill", "o-1");
+            UUID other = shop.sendDue("bill", "o-2");
+            assertPaused(shop, keyed);
+            assertPaused(shop, unkeyed);
+            assertThat(shop.repliesTo(blocked, 1).get(0)).containsEntry("tailrace-kind", "behind");
             shop.awaitStatus(other, "COMPLETED");
-            shop.awaitAllPassed();
+            shop.awaitAllCommitted();
             first.close();
 
-            shop.executor(Effects.succeeding("ship"), Effects.succeeding("bill"));
-            UUID later = shop.due("ship", "o-3");
-            assertHeld(shop, later);
+            shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
+            UUID later = shop.sendDue("ship", "o-3");
+            assertPaused(shop, later);
             assertThat(shop.effects(keyed) + shop.effects(later)).isZero();
 
             stack.execute("SELECT tailrace.resume_commands('ship')");
-            shop.awaitCount(HELD, 0);
+            shop.awaitCount(COUNT_PAUSED, 0);
             for (UUID id : List.of(keyed, unkeyed, later)) {
-                release(shop, id);
+                dispatch(shop, id);
                 assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             }
-            shop.release(shop.answerRecordsTo(behind, 1).get(0));
-            shop.awaitStatus(behind, "COMPLETED");
-            assertThat(shop.effectsOf("o-1")).containsExactly(keyed.toString(), behind.toString());
+            shop.dispatch(shop.replyRecordsTo(blocked, 1).get(0));
+            shop.awaitStatus(blocked, "COMPLETED");
+            assertThat(shop.effectsOf("o-1")).containsExactly(keyed.toString(), blocked.toString());
         }
     }
 
     @Test
     void runningExecutorsNoticePause(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            shop.executor(Effects.succeeding("ship"));
-            shop.awaitStatus(shop.due("ship", null), "COMPLETED");
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitStatus(shop.sendDue("ship", null), "COMPLETED");
             stack.execute("SELECT tailrace.pause_commands('ship')");
             // The executor polls for pauses once a second.
             shop.awaitUntil(() -> {
-                UUID id = shop.due("ship", null);
+                UUID id = shop.sendDue("ship", null);
                 shop.awaitUntil(() -> !"PENDING".equals(shop.row(id).get("status"))
                         || "ship".equals(shop.row(id).get("hold")));
                 return "ship".equals(shop.row(id).get("hold"));
@@ -86,7 +86,7 @@ class HoldsTest {
 
     @Test
     void failedPauseWriteDoesNotAffectOtherNames(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill')");
             CommandHandler down = new CommandHandler() {
                 @Override
@@ -100,9 +100,9 @@ class HoldsTest {
                 }
             };
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            shop.executor(shop.config, meters, down, Effects.succeeding("ship"));
+            shop.executor(shop.config, meters, down, EffectHandlers.succeeding("ship"));
             for (int n = 0; n < 10; n++) {
-                shop.answersTo(shop.due("bill", "b-" + n), 1);
+                shop.repliesTo(shop.sendDue("bill", "b-" + n), 1);
             }
             assertThat(meters.get("tailrace.executor.unavailable.age")
                             .tag("name", "bill")
@@ -112,13 +112,13 @@ class HoldsTest {
             // The executor still reads new pauses and writes its later updates.
             stack.execute("SELECT tailrace.pause_commands('ship')");
             shop.awaitUntil(() -> {
-                UUID id = shop.due("ship", null);
+                UUID id = shop.sendDue("ship", null);
                 shop.awaitUntil(() -> !"PENDING".equals(shop.row(id).get("status"))
                         || "ship".equals(shop.row(id).get("hold")));
                 return "ship".equals(shop.row(id).get("hold"));
             });
             for (int n = 0; n < 10; n++) {
-                shop.due("mail", "m-" + n);
+                shop.sendDue("mail", "m-" + n);
             }
             shop.awaitCount("SELECT count(*) FROM tailrace.pause WHERE name = 'mail' AND kind = 'broken'", 1);
         }
@@ -126,57 +126,57 @@ class HoldsTest {
 
     @Test
     void cancelAndRunNowApplyToPausedCommands(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("SELECT tailrace.pause_commands('ship')");
-            shop.executor(Effects.succeeding("ship"));
-            UUID cancelled = shop.due("ship", null);
-            UUID hurried = shop.due("ship", null);
-            assertHeld(shop, cancelled);
-            assertHeld(shop, hurried);
+            shop.executor(EffectHandlers.succeeding("ship"));
+            UUID cancelled = shop.sendDue("ship", null);
+            UUID runNow = shop.sendDue("ship", null);
+            assertPaused(shop, cancelled);
+            assertPaused(shop, runNow);
             stack.execute(
                     "SELECT tailrace.cancel_command('" + cancelled + "')",
-                    "SELECT tailrace.run_command_now('" + hurried + "')");
-            release(shop, cancelled);
-            release(shop, hurried);
+                    "SELECT tailrace.run_command_now('" + runNow + "')");
+            dispatch(shop, cancelled);
+            dispatch(shop, runNow);
             // The name is still paused, so the run-now command is paused again.
-            shop.awaitUntil(() -> "3".equals(shop.row(hurried).get("turn")));
-            assertThat(shop.row(hurried)).containsEntry("hold", "ship").containsEntry("status", "PENDING");
+            shop.awaitUntil(() -> "3".equals(shop.row(runNow).get("turn")));
+            assertThat(shop.row(runNow)).containsEntry("hold", "ship").containsEntry("status", "PENDING");
             assertThat(shop.row(cancelled)).containsEntry("hold", null).containsEntry("status", "CANCELLED");
-            assertThat(shop.effects(hurried) + shop.effects(cancelled)).isZero();
+            assertThat(shop.effects(runNow) + shop.effects(cancelled)).isZero();
         }
     }
 
     /** A crash between two transactions, or a resume that races with a stamp, leaves such a row. */
     @Test
     void resumesPausedRowWhoseNameIsNoLongerPaused(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             UUID id = shop.insert("ship", null);
             stack.execute("UPDATE tailrace.internal_command SET turn = 1, place = (1::bigint << 48) + 5, hold = 'ship',"
                     + " not_before = 'infinity' WHERE id = '" + id + "'");
-            shop.executor(Effects.succeeding("ship"));
-            shop.awaitCount(HELD, 0);
+            shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitCount(COUNT_PAUSED, 0);
             assertThat(shop.row(id)).containsEntry("turn", "2");
-            release(shop, id);
+            dispatch(shop, id);
             shop.awaitStatus(id, "COMPLETED");
         }
     }
 
     @Test
     void commandWithoutHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack, config(MissingHandler.WAIT, Map.of()))) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack, config(MissingHandler.WAIT, Map.of()))) {
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            CommandExecutor old = shop.executor(shop.config, meters, Effects.succeeding("bill"));
-            UUID id = shop.due("ship", "o-1");
-            assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-error-class", "HandlerMissing");
-            assertHeld(shop, id);
+            CommandExecutor old = shop.executor(shop.config, meters, EffectHandlers.succeeding("bill"));
+            UUID id = shop.sendDue("ship", "o-1");
+            assertThat(shop.repliesTo(id, 1).get(0)).containsEntry("tailrace-error-class", "HandlerMissing");
+            assertPaused(shop, id);
             assertThat(shop.count("SELECT count(*) FROM tailrace.pause WHERE name = 'ship' AND kind = 'missing'"))
                     .isEqualTo(1);
             assertThat(meters.get("tailrace.executor.handler.missing").counter().count())
                     .isEqualTo(1);
             old.close();
-            shop.executor(Effects.succeeding("ship"));
-            shop.awaitCount(HELD, 0);
-            release(shop, id);
+            shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitCount(COUNT_PAUSED, 0);
+            dispatch(shop, id);
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             assertThat(shop.count("SELECT count(*) FROM tailrace.pause")).isZero();
         }
@@ -185,41 +185,41 @@ class HoldsTest {
     @Test
     void disabledCommandWaitsForExecutorWhereItIsEnabled(Stack stack) throws Exception {
         ExecutorConfig off = config(MissingHandler.DEAD, Map.of("ship", "the port is closed"));
-        try (Shop shop = Shop.open(stack, off)) {
-            CommandExecutor closed = shop.executor(Effects.succeeding("ship"));
-            UUID id = shop.due("ship", null);
-            assertHeld(shop, id);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack, off)) {
+            CommandExecutor closed = shop.executor(EffectHandlers.succeeding("ship"));
+            UUID id = shop.sendDue("ship", null);
+            assertPaused(shop, id);
             assertThat(shop.row(id).get("last_error")).contains("ship is switched off: the port is closed");
             closed.close();
             shop.executor(
-                    Configs.of(
+                    ExecutorTestConfigs.of(
                             stack.namespace(),
                             stack.postgres().port(),
                             stack.database(),
                             stack.bootstrapServers(),
                             config(MissingHandler.DEAD, Map.of())),
                     new SimpleMeterRegistry(),
-                    Effects.succeeding("ship"));
-            shop.awaitCount(HELD, 0);
-            release(shop, id);
+                    EffectHandlers.succeeding("ship"));
+            shop.awaitCount(COUNT_PAUSED, 0);
+            dispatch(shop, id);
             shop.awaitStatus(id, "COMPLETED");
         }
     }
 
     @Test
     void circuitBreakerPausesNameUntilProbeSucceeds(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicBoolean down = new AtomicBoolean(true);
             AtomicInteger runs = new AtomicInteger();
             ConcurrentLinkedQueue<UUID> probes = new ConcurrentLinkedQueue<>();
-            CommandHandler ship = Effects.handler("ship", command -> {
+            CommandHandler ship = EffectHandlers.handler("ship", command -> {
                 runs.incrementAndGet();
                 probes.add(command.id());
                 return down.get() ? Result.unavailable("carrier", Duration.ofSeconds(1)) : Result.success();
             });
             shop.executor(shop.config, new SimpleMeterRegistry(), Handlers.of(ship));
             for (int n = 0; n < 10; n++) {
-                shop.due("ship", "o-" + n);
+                shop.sendDue("ship", "o-" + n);
             }
             shop.awaitCount(
                     "SELECT count(*) FROM tailrace.pause WHERE name = 'ship' AND kind = 'broken'"
@@ -230,13 +230,13 @@ class HoldsTest {
             probes.clear();
             List<UUID> waiting = new ArrayList<>();
             for (int n = 0; n < 5; n++) {
-                waiting.add(shop.due("ship", "p-" + n));
+                waiting.add(shop.sendDue("ship", "p-" + n));
             }
             for (UUID id : waiting) {
-                shop.answersTo(id, 1);
+                shop.repliesTo(id, 1);
             }
             UUID probe = awaitProbe(shop);
-            release(shop, probe);
+            dispatch(shop, probe);
             // The probe fails and is paused again without using an attempt.
             shop.awaitUntil(() -> probes.contains(probe));
             shop.awaitUntil(() -> "ship".equals(shop.row(probe).get("hold")));
@@ -244,13 +244,13 @@ class HoldsTest {
 
             down.set(false);
             UUID next = awaitProbe(shop);
-            release(shop, next);
+            dispatch(shop, next);
             shop.awaitStatus(next, "COMPLETED");
             shop.awaitCount("SELECT count(*) FROM tailrace.pause", 0);
-            shop.awaitCount(HELD, 0);
+            shop.awaitCount(COUNT_PAUSED, 0);
             for (UUID id : waiting) {
                 if (!id.equals(next)) {
-                    release(shop, id);
+                    dispatch(shop, id);
                 }
                 assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
                 assertThat(shop.effects(id)).isEqualTo(1);
@@ -261,17 +261,17 @@ class HoldsTest {
     /** The breaker may open and send its probe between two polls of the executor that runs the probe. */
     @Test
     void probeClosesBreakerThatExecutorHasNotSeenOpen(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch go = new CountDownLatch(1);
-            shop.executor(Effects.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", command -> {
                 running.countDown();
                 go.await();
                 return Result.success();
             }));
             UUID probe = shop.insert("ship", "o-1");
             stack.execute("UPDATE tailrace.internal_command SET turn = 2, place = (1::bigint << 48) + 5");
-            release(shop, probe);
+            dispatch(shop, probe);
             running.await();
             stack.execute("INSERT INTO tailrace.pause (name, kind, probe, probe_at) VALUES ('ship', 'broken', '" + probe
                     + "', now() + interval '1 hour')");
@@ -281,7 +281,7 @@ class HoldsTest {
         }
     }
 
-    private static UUID awaitProbe(Shop shop) {
+    private static UUID awaitProbe(ExecutorFixture shop) {
         String probe = "SELECT count(*) FROM tailrace.internal_command c JOIN tailrace.pause p ON p.probe = c.id"
                 + " WHERE c.hold IS NULL AND c.not_before <= clock_timestamp()";
         shop.awaitCount(probe, 1);
@@ -294,9 +294,9 @@ class HoldsTest {
         }
     }
 
-    private static void assertHeld(Shop shop, UUID id) throws SQLException {
+    private static void assertPaused(ExecutorFixture shop, UUID id) throws SQLException {
         shop.awaitUntil(() -> "ship".equals(shop.row(id).get("hold")));
-        assertThat(shop.answersTo(id, 1).get(0))
+        assertThat(shop.repliesTo(id, 1).get(0))
                 .containsEntry("tailrace-kind", "failed")
                 .containsEntry("tailrace-attempt", "0");
         Map<String, @Nullable String> row = shop.row(id);
@@ -307,10 +307,10 @@ class HoldsTest {
     }
 
     /** Redelivers the row as its lane would. */
-    private static void release(Shop shop, UUID id) throws SQLException {
+    private static void dispatch(ExecutorFixture shop, UUID id) throws SQLException {
         Map<String, @Nullable String> row = shop.row(id);
         long place = Long.parseLong(Objects.requireNonNull(row.get("place")));
-        shop.redelivered(
+        shop.redeliver(
                 id,
                 Objects.requireNonNull(row.get("command_name")),
                 row.get("ordering_key"),
@@ -320,6 +320,12 @@ class HoldsTest {
 
     private static ExecutorConfig config(MissingHandler missing, Map<String, String> switchedOff) {
         return new ExecutorConfig(
-                4, Configs.QUICK, Map.of(), Duration.ofSeconds(10), missing, Duration.ofSeconds(5), switchedOff);
+                4,
+                ExecutorTestConfigs.FAST_RETRY,
+                Map.of(),
+                Duration.ofSeconds(10),
+                missing,
+                Duration.ofSeconds(5),
+                switchedOff);
     }
 }

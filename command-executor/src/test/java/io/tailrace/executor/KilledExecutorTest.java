@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class KilledExecutorTest {
 
     /** Ignores the revision, which is raised for crash suspects. */
-    private static final String ALL_CLEAN =
+    private static final String COUNT_COMPLETED_WITHOUT_FAILURE =
             "SELECT count(*) FROM tailrace.internal_command WHERE attempts = 0 AND last_error IS NULL"
                     + " AND status = 'COMPLETED'";
 
@@ -27,49 +27,50 @@ class KilledExecutorTest {
     @Tag("ci")
     void repeatedKillsKeepEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         int commands = 400;
-        try (Shop shop = Shop.open(stack)) {
-            Map<String, List<String>> wanted = new HashMap<>();
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            Map<String, List<String>> expected = new HashMap<>();
             for (int i = 0; i < commands; i++) {
                 String key = i % 5 == 0 ? null : "k" + i % 13;
-                UUID id = shop.due("ship", key);
+                UUID id = shop.sendDue("ship", key);
                 if (key != null) {
-                    wanted.computeIfAbsent(key, k -> new ArrayList<>()).add(id.toString());
+                    expected.computeIfAbsent(key, k -> new ArrayList<>()).add(id.toString());
                 }
             }
             for (int kill = 1; kill <= 3; kill++) {
                 try (ChildJvm child = child(shop, 10)) {
                     // Kill after isolation has ended: a killed suspect would wait for a retry that this test never
                     // dispatches.
-                    child.awaitLine("ran " + (60 + 15 * kill), Shop.PATIENCE);
+                    child.awaitLine("ran " + (60 + 15 * kill), ExecutorFixture.TIMEOUT);
                     child.kill();
                 }
             }
-            shop.executor(Effects.succeeding("ship"));
-            shop.awaitCount(ALL_CLEAN, commands);
+            shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitCount(COUNT_COMPLETED_WITHOUT_FAILURE, commands);
             assertThat(shop.count("SELECT count(*) FROM effect")).isEqualTo(commands);
             assertThat(shop.count("SELECT count(DISTINCT command) FROM effect")).isEqualTo(commands);
-            for (Map.Entry<String, List<String>> key : wanted.entrySet()) {
+            for (Map.Entry<String, List<String>> key : expected.entrySet()) {
                 assertThat(shop.effectsOf(key.getKey())).isEqualTo(key.getValue());
             }
-            assertThat(shop.allAnswers()).isEmpty();
+            assertThat(shop.allReplies()).isEmpty();
         }
     }
 
     @Test
     void executorResumedAfterAllTimeoutsCommitsNothing(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofMillis(500)))) {
-            UUID id = shop.due("ship", "o-1");
-            UUID next = shop.due("ship", "o-1");
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMillis(500)))) {
+            UUID id = shop.sendDue("ship", "o-1");
+            UUID next = shop.sendDue("ship", "o-1");
             try (ChildJvm child = child(shop, 400)) {
-                child.awaitLine("in the handler", Shop.PATIENCE);
+                child.awaitLine("in the handler", ExecutorFixture.TIMEOUT);
                 child.pause();
                 // The suspended executor's transaction times out, and the key continues on the new executor.
-                shop.executor(Effects.succeeding("ship"));
+                shop.executor(EffectHandlers.succeeding("ship"));
                 shop.awaitStatus(id, "COMPLETED");
                 shop.awaitStatus(next, "COMPLETED");
                 child.resume();
                 // The handler's writes were rolled back with the transaction.
-                child.awaitLine("lost 1", Shop.PATIENCE);
+                child.awaitLine("lost 1", ExecutorFixture.TIMEOUT);
             }
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(shop.effects(next)).isEqualTo(1);
@@ -81,7 +82,7 @@ class KilledExecutorTest {
     /** The executor is suspended between stamping a row dead and replying, and resumes after the row was replayed. */
     @Test
     void dropsStaleReply(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute(
                     "CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS"
                             + " $$ BEGIN PERFORM pg_sleep(2); RETURN NULL; END $$",
@@ -89,23 +90,23 @@ class KilledExecutorTest {
                             + " DEFERRED FOR EACH ROW WHEN (NEW.status = 'DEAD' AND NEW.turn = 1)"
                             + " EXECUTE FUNCTION slowly()");
             try (ChildJvm child = child(shop, 10)) {
-                UUID id = shop.due("reject", "o-1");
+                UUID id = shop.sendDue("reject", "o-1");
                 shop.awaitCount("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", 1);
                 child.pause();
                 shop.awaitStatus(id, "DEAD");
-                shop.executor(Effects.succeeding("reject"));
-                assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-kind", "dead");
+                shop.executor(EffectHandlers.succeeding("reject"));
+                assertThat(shop.repliesTo(id, 1).get(0)).containsEntry("tailrace-kind", "dead");
                 // Retry, because the row is locked while its dead letter is marked as published.
                 shop.awaitCount("SELECT count(*) WHERE tailrace.requeue_command('" + id + "') = 'OK'", 1);
-                shop.redelivered(id, "reject", "o-1", 2, "1:0");
+                shop.redeliver(id, "reject", "o-1", 2, "1:0");
                 shop.awaitStatus(id, "COMPLETED");
-                assertThat(shop.answersTo(id, 2).get(1)).containsEntry("tailrace-kind", "done");
+                assertThat(shop.repliesTo(id, 2).get(1)).containsEntry("tailrace-kind", "done");
                 child.resume();
-                child.awaitLine("outdated", Shop.PATIENCE);
-                shop.awaitAllPassed();
+                child.awaitLine("outdated", ExecutorFixture.TIMEOUT);
+                shop.awaitAllCommitted();
                 // A duplicate done reply is harmless.
-                assertThat(shop.answersTo(id, 2))
-                        .extracting(answer -> answer.get("tailrace-kind"))
+                assertThat(shop.repliesTo(id, 2))
+                        .extracting(reply -> reply.get("tailrace-kind"))
                         .startsWith("dead", "done")
                         .doesNotContain("failed")
                         .containsOnlyOnce("dead");
@@ -113,11 +114,11 @@ class KilledExecutorTest {
         }
     }
 
-    static ChildJvm child(Shop shop, int handlerMillis) {
+    static ChildJvm child(ExecutorFixture shop, int handlerMillis) {
         return child(shop, handlerMillis, "continue");
     }
 
-    static ChildJvm child(Shop shop, int handlerMillis, String onDeadLetter) {
+    static ChildJvm child(ExecutorFixture shop, int handlerMillis, String onDeadLetter) {
         return ChildJvm.of(ChildExecutor.class)
                 .arguments(
                         shop.stack.namespace(),

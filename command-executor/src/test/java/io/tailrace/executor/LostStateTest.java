@@ -3,9 +3,9 @@ package io.tailrace.executor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Result;
-import io.tailrace.executor.intake.Intake;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
@@ -23,24 +23,24 @@ class LostStateTest {
 
     @Test
     void commandsOfARecreatedTopicWaitBehindOlderOnes(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
-            CommandExecutor first = shop.executor(Effects.handler("bill", command -> Result.failure("no")));
-            UUID waiting = shop.due("bill", "o-1");
-            shop.answersTo(waiting, 1);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            CommandExecutor first = shop.executor(EffectHandlers.handler("bill", command -> Result.failure("no")));
+            UUID waiting = shop.sendDue("bill", "o-1");
+            shop.repliesTo(waiting, 1);
             first.close();
             recreateCommandsTopic(shop);
 
             UUID before = waiting;
             // The second start finds the topic unchanged.
             for (int start = 0; start < 2; start++) {
-                CommandExecutor executor = shop.executor(Effects.succeeding("ship"));
-                UUID younger = shop.due("ship", "o-1");
-                shop.awaitAllPassed();
+                CommandExecutor executor = shop.executor(EffectHandlers.succeeding("ship"));
+                UUID newer = shop.sendDue("ship", "o-1");
+                shop.awaitAllCommitted();
                 executor.close();
 
-                assertThat(shop.row(younger)).containsEntry("status", "PENDING");
-                assertThat(place(shop, younger)).isGreaterThan(place(shop, before));
-                before = younger;
+                assertThat(shop.row(newer)).containsEntry("status", "PENDING");
+                assertThat(place(shop, newer)).isGreaterThan(place(shop, before));
+                before = newer;
             }
         }
     }
@@ -48,37 +48,37 @@ class LostStateTest {
     /** After a failover the row's revision is lower than that of both records. */
     @Test
     void duplicateRecordsOfOneRowAreBlockedByEarlierFailure(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             UUID head = shop.insert("bill", "o-1");
             UUID twice = shop.insert("bill", "o-1");
-            shop.redelivered(head, "bill", "o-1", 1, "1:1");
-            shop.redelivered(twice, "bill", "o-1", 1, "1:2");
-            shop.redelivered(twice, "bill", "o-1", 2, "1:2");
+            shop.redeliver(head, "bill", "o-1", 1, "1:1");
+            shop.redeliver(twice, "bill", "o-1", 1, "1:2");
+            shop.redeliver(twice, "bill", "o-1", 2, "1:2");
 
-            shop.executor(Effects.handler("bill", command -> Result.failure("no")));
+            shop.executor(EffectHandlers.handler("bill", command -> Result.failure("no")));
 
-            assertThat(shop.answersTo(twice, 2).get(1))
+            assertThat(shop.repliesTo(twice, 2).get(1))
                     .containsEntry("tailrace-kind", "behind")
                     .containsEntry("tailrace-turn", "3");
             assertThat(shop.row(head)).containsEntry("attempts", "1");
         }
     }
 
-    private static long place(Shop shop, UUID id) throws Exception {
+    private static long place(ExecutorFixture shop, UUID id) throws Exception {
         return Long.parseLong(Objects.requireNonNull(shop.row(id).get("place")));
     }
 
     /** Also resets the group's offsets, as the startup error instructs an operator to do. */
-    private static void recreateCommandsTopic(Shop shop) throws Exception {
+    private static void recreateCommandsTopic(ExecutorFixture shop) throws Exception {
         String topic = shop.config.topicNames().commands();
-        String group = Intake.group(shop.config);
+        String group = ExecutorConsumer.commandGroup(shop.config);
         try (Admin admin = shop.stack.admin()) {
             admin.deleteTopics(List.of(topic)).all().get();
             shop.awaitUntil(
                     () -> admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().keySet().stream()
                             .noneMatch(partition -> partition.topic().equals(topic)));
-            new TopicKeeper(admin, shop.stack.bootstrapServers(), true)
-                    .ensure(new TopicCatalog(shop.config.topicNames(), shop.config.topics()).executor(List.of()));
+            new TopicProvisioner(admin, shop.stack.bootstrapServers(), true)
+                    .ensure(new TopicCatalog(shop.config.topicNames(), shop.config.topics()).executorTopics(List.of()));
             OffsetAndMetadata first = new OffsetAndMetadata(0);
             shop.awaitUntil(() -> {
                 admin.alterConsumerGroupOffsets(

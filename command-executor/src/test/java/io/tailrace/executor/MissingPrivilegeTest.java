@@ -18,7 +18,7 @@ class MissingPrivilegeTest {
     @Test
     void onlyAMissingGrantWaitsWithoutAnAttempt(Stack stack) throws Exception {
         String role = stack.namespace() + "_clerk";
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute(
                     "CREATE ROLE " + role,
                     "CREATE TABLE invoice (n int)",
@@ -29,22 +29,22 @@ class MissingPrivilegeTest {
                     handler("bill", role, "INSERT INTO invoice VALUES (1)"),
                     handler("policy", role, "INSERT INTO ledger VALUES (1)"),
                     handler("raise", role, "DO $$ BEGIN RAISE insufficient_privilege; END $$"),
-                    Effects.succeeding("ship"));
+                    EffectHandlers.succeeding("ship"));
             for (String name : List.of("policy", "raise")) {
-                assertThat(shop.answersTo(shop.due(name, null), 1).get(0)).containsEntry("tailrace-attempt", "1");
+                assertThat(shop.repliesTo(shop.sendDue(name, null), 1).get(0)).containsEntry("tailrace-attempt", "1");
             }
 
-            UUID bill = shop.due("bill", "o-1");
+            UUID bill = shop.sendDue("bill", "o-1");
 
-            assertThat(shop.answersTo(bill, 1).get(0)).containsEntry("tailrace-attempt", "0");
+            assertThat(shop.repliesTo(bill, 1).get(0)).containsEntry("tailrace-attempt", "0");
             shop.awaitUntil(() -> !executor.health().isReady()
                     && executor.health().detail().matches(".*bill.*permission denied for table invoice.*GRANT.*"));
-            shop.awaitStatus(shop.due("ship", "o-2"), "COMPLETED");
+            shop.awaitStatus(shop.sendDue("ship", "o-2"), "COMPLETED");
 
             stack.execute(
                     "GRANT INSERT ON invoice TO " + role,
                     "UPDATE tailrace.internal_command SET not_before = now() WHERE command_name = 'bill'");
-            shop.release(shop.answerRecordsTo(bill, 1).get(0));
+            shop.dispatch(shop.replyRecordsTo(bill, 1).get(0));
             assertThat(shop.awaitStatus(bill, "COMPLETED")).containsEntry("attempts", "0");
             assertThat(shop.effects(bill)).isEqualTo(1);
             shop.awaitUntil(() -> executor.health().isReady());
@@ -52,7 +52,7 @@ class MissingPrivilegeTest {
     }
 
     private static CommandHandler handler(String name, String role, String sql) {
-        return Effects.handler(name, command -> {
+        return EffectHandlers.handler(name, command -> {
             try (Statement statement = command.connection().createStatement()) {
                 statement.execute("SET LOCAL ROLE " + role);
                 statement.execute(sql);

@@ -8,15 +8,15 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Kind;
-import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.scrub.Scrubber;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.charset.StandardCharsets;
@@ -45,55 +45,55 @@ class ScrubberTest {
 
     @Test
     void scrubsFinishedRowsOnceVisibleAndReportsLag(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Connection writer = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
                         new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
-            UUID done = event(stack, "sales.placed");
-            UUID withoutPaths = event(stack, "stock.counted");
-            UUID elsewhere = event(stack, "sales.placed");
-            UUID command = command(stack, "CANCELLED");
-            UUID dead = command(stack, "DEAD");
+            UUID done = insertEvent(stack, "sales.placed");
+            UUID withoutPaths = insertEvent(stack, "stock.counted");
+            UUID otherSource = insertEvent(stack, "sales.placed");
+            UUID command = insertCommand(stack, "CANCELLED");
+            UUID dead = insertCommand(stack, "DEAD");
             writer.setAutoCommit(false);
-            UUID unseen = UUID.randomUUID();
-            long xid = insertUnseen(writer, unseen);
-            String own = config.ceSource();
-            say(router, config, Topics.EVENTS, headers(done, "sales.placed", own));
-            say(router, config, Topics.EVENTS, headers(withoutPaths, "stock.counted", own));
-            say(router, config, Topics.EVENTS, headers(elsewhere, "sales.placed", "another/base"));
-            say(
+            UUID uncommitted = UUID.randomUUID();
+            long xid = insertUncommitted(writer, uncommitted);
+            String source = config.ceSource();
+            sendDone(router, config, Topics.EVENTS, headers(done, "sales.placed", source));
+            sendDone(router, config, Topics.EVENTS, headers(withoutPaths, "stock.counted", source));
+            sendDone(router, config, Topics.EVENTS, headers(otherSource, "sales.placed", "another/base"));
+            sendDone(
                     router,
                     config,
                     Topics.EVENTS,
-                    headers(unseen, "sales.placed", own).toBuilder()
+                    headers(uncommitted, "sales.placed", source).toBuilder()
                             .put(HeaderName.XID, xid)
                             .build());
             router.flush();
             Duration limit = Duration.ofSeconds(30);
-            try (HikariDataSource pool = Pool.open(config, limit);
-                    Scrubber scrubber =
-                            new Scrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+            try (HikariDataSource pool = ExecutorPool.open(config, limit);
+                    SecretScrubber scrubber = new SecretScrubber(
+                            config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
                 scrubber.start();
                 shop.awaitUntil(() -> lag() > 1);
-                assertThat(has(stack, done))
+                assertThat(hasSecret(stack, done))
                         .as("an uncommitted row does not delay the others")
                         .isFalse();
                 writer.commit();
-                shop.awaitUntil(() -> !has(stack, unseen));
-                assertThat(has(stack, done)).as("still").isFalse();
+                shop.awaitUntil(() -> !hasSecret(stack, uncommitted));
+                assertThat(hasSecret(stack, done)).as("still").isFalse();
                 for (UUID each : List.of(command, dead)) {
-                    say(
+                    sendDone(
                             router,
                             config,
                             Topics.COMMANDS,
-                            headers(each, "charge", own).toBuilder()
+                            headers(each, "charge", source).toBuilder()
                                     .put(HeaderName.TURN, 1)
                                     .build());
                 }
                 router.flush();
-                shop.awaitUntil(() -> !has(stack, command) && lag() == 0);
-                assertThat(List.of(withoutPaths, elsewhere, dead)).allMatch(id -> has(stack, id));
+                shop.awaitUntil(() -> !hasSecret(stack, command) && lag() == 0);
+                assertThat(List.of(withoutPaths, otherSource, dead)).allMatch(id -> hasSecret(stack, id));
                 assertThat(registry.get("tailrace.executor.scrubbed.rows")
                                 .counter()
                                 .count())
@@ -107,13 +107,13 @@ class ScrubberTest {
     void redactsErrorOfCommandRejectedByRouter(Stack stack) throws Exception {
         RedactConfig channel =
                 new RedactConfig(Map.of(), Map.of("*", List.of("headers.channel")), RedactConfig.Scrub.NEVER);
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             shop.executor(shop.config.with(channel), registry);
-            UUID buried = shop.insert("..", "k");
-            shop.bury(buried, "..", "k", "name-invalid", "cannot take it: channel 'web', page webmail");
-            assertThat(shop.awaitStatus(buried, "DEAD").get("last_error"))
+            UUID rejected = shop.insert("..", "k");
+            shop.sendRejected(rejected, "..", "k", "name-invalid", "cannot take it: channel 'web', page webmail");
+            assertThat(shop.awaitStatus(rejected, "DEAD").get("last_error"))
                     .contains("channel '[redacted]', page webmail");
-            assertThat(shop.answersTo(buried, 1).get(0))
+            assertThat(shop.repliesTo(rejected, 1).get(0))
                     .containsEntry("tailrace-stage", "decide")
                     .containsEntry("tailrace-error-message", "cannot take it: channel '[redacted]', page webmail");
         }
@@ -121,27 +121,27 @@ class ScrubberTest {
 
     @Test
     void reportsGrowingLagWhileDatabaseIsDown(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 KafkaProducer<byte[], byte[]> router =
                         new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
-            UUID done = event(stack, "sales.placed");
-            say(router, config, Topics.EVENTS, headers(done, "sales.placed", config.ceSource()));
+            UUID done = insertEvent(stack, "sales.placed");
+            sendDone(router, config, Topics.EVENTS, headers(done, "sales.placed", config.ceSource()));
             router.flush();
-            try (HikariDataSource pool = Pool.open(config, Duration.ofSeconds(30));
-                    HikariDataSource closed = Pool.open(config, Duration.ofSeconds(30))) {
+            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30));
+                    HikariDataSource closed = ExecutorPool.open(config, Duration.ofSeconds(30))) {
                 closed.close();
-                try (Scrubber scrubber =
-                        new Scrubber(config, closed, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber scrubber = new SecretScrubber(
+                        config, closed, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
                     scrubber.start();
                     shop.awaitUntil(() -> lag() > 3);
-                    assertThat(has(stack, done)).isTrue();
+                    assertThat(hasSecret(stack, done)).isTrue();
                 }
                 registry.clear();
-                try (Scrubber next =
-                        new Scrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber next =
+                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
                     next.start();
-                    shop.awaitUntil(() -> !has(stack, done) && lag() == 0);
+                    shop.awaitUntil(() -> !hasSecret(stack, done) && lag() == 0);
                 }
             }
         }
@@ -150,15 +150,15 @@ class ScrubberTest {
     /** A constraint may require the value, or an application may lock the row for hours. Neither is an outage. */
     @Test
     void unscrubbableRowDoesNotBlockOthers(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Connection application = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
                         new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
-            UUID refused = event(stack, "sales.refused");
-            UUID locked = event(stack, "sales.locked");
-            UUID behind = event(stack, "sales.behind");
-            UUID full = event(stack, "sales.full");
+            UUID refused = insertEvent(stack, "sales.refused");
+            UUID locked = insertEvent(stack, "sales.locked");
+            UUID behind = insertEvent(stack, "sales.behind");
+            UUID full = insertEvent(stack, "sales.full");
             // Simulate a row that is too large for the remaining disk space.
             stack.execute(
                     "CREATE FUNCTION full_up() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$",
@@ -170,39 +170,39 @@ class ScrubberTest {
             application.createStatement().execute("SELECT FROM tailrace.outbox WHERE id = '" + locked + "' FOR UPDATE");
             Map.of(full, "full", refused, "refused", locked, "locked", behind, "behind")
                     .forEach((id, name) ->
-                            say(router, config, Topics.EVENTS, headers(id, "sales." + name, config.ceSource())));
+                            sendDone(router, config, Topics.EVENTS, headers(id, "sales." + name, config.ceSource())));
             router.flush();
-            try (HikariDataSource pool = Pool.open(config, Duration.ofSeconds(30))) {
-                try (Scrubber first =
-                        new Scrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30))) {
+                try (SecretScrubber first =
+                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
                     first.start();
-                    shop.awaitUntil(() -> !has(stack, behind));
-                    assertThat(has(stack, locked)).isTrue();
-                    assertThat(has(stack, full)).isTrue();
+                    shop.awaitUntil(() -> !hasSecret(stack, behind));
+                    assertThat(hasSecret(stack, locked)).isTrue();
+                    assertThat(hasSecret(stack, full)).isTrue();
                     assertThat(lag()).isPositive();
                     shop.awaitUntil(() -> refusals() == 1);
                 }
                 registry.clear();
-                try (Scrubber next =
-                        new Scrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber next =
+                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
                     next.start();
                     application.commit();
                     stack.execute("DROP TRIGGER full_up ON tailrace.outbox");
-                    shop.awaitUntil(() -> !has(stack, locked) && !has(stack, full) && lag() == 0);
+                    shop.awaitUntil(() -> !hasSecret(stack, locked) && !hasSecret(stack, full) && lag() == 0);
                 }
             }
-            assertThat(has(stack, refused)).isTrue();
+            assertThat(hasSecret(stack, refused)).isTrue();
         }
     }
 
     @Test
     void commandCompletesEvenIfScrubIsRejected(Stack stack) throws Exception {
         RedactConfig secrets = new RedactConfig(Map.of(), Map.of("*", List.of("n")), RedactConfig.Scrub.ON_DONE);
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("ALTER TABLE tailrace.internal_command ADD CHECK (payload->>'n' IS NOT NULL) NOT VALID");
             withSecrets(shop);
-            shop.executor(shop.config.with(secrets), registry, Effects.succeeding("charge"));
-            UUID id = shop.due("charge", "k");
+            shop.executor(shop.config.with(secrets), registry, EffectHandlers.succeeding("charge"));
+            UUID id = shop.sendDue("charge", "k");
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(refusals()).isEqualTo(1);
@@ -212,10 +212,10 @@ class ScrubberTest {
     /** The server's DETAIL quotes a truncated row, in which masking could miss part of a secret. */
     @Test
     void storedConstraintErrorOmitsRowContent(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack)) {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("ALTER TABLE tailrace.internal_command ADD CHECK (status <> 'COMPLETED') NOT VALID");
-            shop.executor(Effects.succeeding("charge"));
-            UUID id = shop.due("charge", "k");
+            shop.executor(EffectHandlers.succeeding("charge"));
+            UUID id = shop.sendDue("charge", "k");
             shop.awaitUntil(() ->
                     shop.count("SELECT count(*) FROM tailrace.internal_command WHERE last_error IS NOT NULL") == 1);
             assertThat(shop.row(id).get("last_error"))
@@ -225,9 +225,9 @@ class ScrubberTest {
     }
 
     /** Also creates the router's topics. */
-    private static TailraceConfig withSecrets(Shop shop) {
+    private static TailraceConfig withSecrets(ExecutorFixture shop) {
         try (Admin admin = shop.stack.admin()) {
-            new TopicKeeper(admin, shop.stack.bootstrapServers(), true)
+            new TopicProvisioner(admin, shop.stack.bootstrapServers(), true)
                     .ensure(new TopicCatalog(shop.config.topicNames(), shop.config.topics()).all(List.of()));
         }
         return shop.config.with(SECRETS);
@@ -251,36 +251,37 @@ class ScrubberTest {
                 .put(HeaderName.CE_ID, id.toString())
                 .put(HeaderName.CE_TYPE, name)
                 .put(HeaderName.CE_SOURCE, source)
-                .put(HeaderName.KIND, Kind.DONE.text())
+                .put(HeaderName.KIND, RecordKind.DONE.text())
                 .put(HeaderName.SEQ, "1:0")
                 .build();
     }
 
     /** Uses a single partition, so that the records arrive in one poll. */
-    private static void say(KafkaProducer<byte[], byte[]> router, TailraceConfig config, String x, Headers headers) {
+    private static void sendDone(
+            KafkaProducer<byte[], byte[]> router, TailraceConfig config, String channel, Headers headers) {
         router.send(new ProducerRecord<>(
-                config.topicNames().retry(x),
+                config.topicNames().retry(channel),
                 0,
                 headers.text(HeaderName.CE_ID).orElseThrow().getBytes(StandardCharsets.UTF_8),
                 (byte @Nullable []) null,
-                KafkaHeaders.to(headers)));
+                KafkaHeaders.toKafka(headers)));
     }
 
-    private static UUID event(Stack stack, String name) throws SQLException {
+    private static UUID insertEvent(Stack stack, String name) throws SQLException {
         UUID id = UUID.randomUUID();
         stack.execute("INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id + "', '" + name
                 + "', '{\"card\":4711}')");
         return id;
     }
 
-    private static UUID command(Stack stack, String status) throws SQLException {
+    private static UUID insertCommand(Stack stack, String status) throws SQLException {
         UUID id = UUID.randomUUID();
         stack.execute("INSERT INTO tailrace.internal_command (id, command_name, status, payload) VALUES ('" + id
                 + "', 'charge', '" + status + "', '{\"card\":4711}')");
         return id;
     }
 
-    private static long insertUnseen(Connection writer, UUID id) throws SQLException {
+    private static long insertUncommitted(Connection writer, UUID id) throws SQLException {
         try (ResultSet row = writer.createStatement()
                 .executeQuery(
                         "INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id
@@ -290,7 +291,7 @@ class ScrubberTest {
         }
     }
 
-    private static boolean has(Stack stack, UUID id) {
+    private static boolean hasSecret(Stack stack, UUID id) {
         try (Connection connection = stack.connect();
                 ResultSet rows = connection
                         .createStatement()

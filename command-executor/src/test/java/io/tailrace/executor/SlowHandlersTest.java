@@ -20,53 +20,54 @@ import org.junit.jupiter.api.Test;
 class SlowHandlersTest {
 
     /** Exceeds the queue limit of a partition. */
-    private static final int SLOW = 1_550;
+    private static final int SLOW_ROWS = 1_550;
 
-    private static final int OTHERS = 120;
+    private static final int OTHER_ROWS = 120;
 
     @Test
     void slowKeyDoesNotBlockOthersAndNextOwnerSkipsFinishedRows(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(stack, Configs.withTimeout(Duration.ofSeconds(100)))) {
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofSeconds(100)))) {
             CountDownLatch go = new CountDownLatch(1);
             CommandExecutor first = shop.executor(
-                    Effects.handler("slow", command -> {
+                    EffectHandlers.handler("slow", command -> {
                         go.await();
                         return Result.success();
                     }),
-                    Effects.succeeding("quick"));
+                    EffectHandlers.succeeding("quick"));
             List<UUID> slow = insert(shop);
-            shop.due(slow, "slow", "s");
-            for (int i = 0; i < OTHERS; i++) {
-                shop.due("quick", i % 3 == 0 ? null : "k" + i % 50);
+            shop.sendDue(slow, "slow", "s");
+            for (int i = 0; i < OTHER_ROWS; i++) {
+                shop.sendDue("quick", i % 3 == 0 ? null : "k" + i % 50);
             }
             // The other keys finish while the first slow row runs. The slow key's queued rows are not stamped.
-            shop.awaitCount("SELECT count(*) FROM effect", OTHERS);
+            shop.awaitCount("SELECT count(*) FROM effect", OTHER_ROWS);
             assertThat(shop.count("SELECT count(*) FROM tailrace.internal_command WHERE command_name = 'slow'"
                             + " AND (status <> 'PENDING' OR turn <> 0 OR place IS NOT NULL)"))
                     .isZero();
             go.countDown();
             first.close();
-            assertThat(shop.effectsOf("s")).hasSizeBetween(1, SLOW - 1);
+            assertThat(shop.effectsOf("s")).hasSizeBetween(1, SLOW_ROWS - 1);
 
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            shop.executor(shop.config, meters, Effects.succeeding("slow"), Effects.succeeding("quick"));
+            shop.executor(shop.config, meters, EffectHandlers.succeeding("slow"), EffectHandlers.succeeding("quick"));
             Awaitility.await()
                     .atMost(Duration.ofSeconds(120))
-                    .until(() -> shop.count("SELECT count(*) FROM effect") == SLOW + OTHERS);
-            assertThat(shop.effectsOf("s")).isEqualTo(Shop.texts(slow.toArray(UUID[]::new)));
+                    .until(() -> shop.count("SELECT count(*) FROM effect") == SLOW_ROWS + OTHER_ROWS);
+            assertThat(shop.effectsOf("s")).isEqualTo(ExecutorFixture.toStrings(slow.toArray(UUID[]::new)));
             // The offset metadata may list one finished row, only to identify the key.
-            assertThat(Shop.count(meters, "tailrace.executor.processed", "outcome", "settled"))
+            assertThat(ExecutorFixture.count(meters, "tailrace.executor.processed", "outcome", "settled"))
                     .isLessThanOrEqualTo(1);
-            shop.awaitAllPassed();
+            shop.awaitAllCommitted();
         }
     }
 
-    private static List<UUID> insert(Shop shop) throws Exception {
+    private static List<UUID> insert(ExecutorFixture shop) throws Exception {
         List<UUID> ids = new ArrayList<>();
         try (Connection connection = shop.stack.connect()) {
             connection.setAutoCommit(false);
-            for (int i = 0; i < SLOW; i++) {
-                ids.add(Shop.insert(connection, "slow", "s"));
+            for (int i = 0; i < SLOW_ROWS; i++) {
+                ids.add(ExecutorFixture.insert(connection, "slow", "s"));
             }
             connection.commit();
         }

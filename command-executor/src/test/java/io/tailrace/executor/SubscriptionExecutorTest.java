@@ -19,7 +19,7 @@ class SubscriptionExecutorTest {
     }
 
     private static OffsetSpec firstRecord(Duration done, Duration dead) {
-        return SubscriptionExecutor.rememberedInTheInbox(
+        return SubscriptionExecutor.oldestDeduplicatedOffset(
                 new RetentionConfig(done, dead, Duration.ofHours(6)), Clock.systemUTC());
     }
 }

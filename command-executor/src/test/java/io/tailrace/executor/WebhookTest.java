@@ -22,13 +22,13 @@ class WebhookTest {
 
     private static final String NAME = "billing.notify";
 
-    private static final List<Integer> STATUSES_OF_ONE_THAT_IS_DOWN = List.of(500, 503, 429, 502, 504, 522);
+    private static final List<Integer> OUTAGE_STATUSES = List.of(500, 503, 429, 502, 504, 522);
 
     @Test
     void sendsPayloadAndOriginHeaders(Stack stack) throws Exception {
-        try (Dependency dependency = new Dependency(number -> Dependency.status(204));
-                Shop shop = open(stack, hook(dependency.url(), true))) {
-            UUID id = shop.due(NAME, "k");
+        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(204));
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            UUID id = shop.sendDue(NAME, "k");
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             assertThat(dependency.requests).singleElement().satisfies(request -> {
                 assertThat(request.body()).isEqualTo("{\"n\": 1}");
@@ -46,16 +46,16 @@ class WebhookTest {
     @Test
     void longReceiverOutageUsesNoAttempts(Stack stack) throws Exception {
         // Five times as many error responses as allowed attempts.
-        int refusals = 5 * Configs.QUICK.maxAttempts();
-        try (Dependency dependency = new Dependency(number -> exchange -> {
+        int refusals = 5 * ExecutorTestConfigs.FAST_RETRY.maxAttempts();
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
                     exchange.getResponseHeaders().set("Retry-After", "0");
-                    int status = number > refusals ? 200 : STATUSES_OF_ONE_THAT_IS_DOWN.get(number % 6);
+                    int status = number > refusals ? 200 : OUTAGE_STATUSES.get(number % 6);
                     exchange.sendResponseHeaders(status, -1);
                 });
-                Shop shop = open(stack, hook(dependency.url(), true))) {
-            UUID id = shop.due(NAME, "k");
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            UUID id = shop.sendDue(NAME, "k");
             for (int i = 1; i <= refusals; i++) {
-                assertThat(shop.answersTo(id, i).get(i - 1))
+                assertThat(shop.repliesTo(id, i).get(i - 1))
                         .containsEntry("tailrace-kind", "failed")
                         .containsEntry("tailrace-attempt", "0")
                         .hasEntrySatisfying(
@@ -65,28 +65,28 @@ class WebhookTest {
                                         .isBetween(500L, 1_000L))
                         .containsEntry("tailrace-error-class", "Unavailable");
                 stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
-                shop.release(shop.answerRecordsTo(id, i).get(i - 1));
+                shop.dispatch(shop.replyRecordsTo(id, i).get(i - 1));
             }
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             assertThat(dependency.requests)
                     .hasSize(refusals + 1)
-                    .allSatisfy(request -> assertThat(request.key()).isEqualTo(id.toString()));
+                    .allSatisfy(request -> assertThat(request.idempotencyKey()).isEqualTo(id.toString()));
         }
     }
 
     @Test
     void refusedConnectionUsesNoAttempt(Stack stack) throws Exception {
-        String gone;
-        try (Dependency dependency = new Dependency(number -> Dependency.status(200))) {
-            gone = dependency.url();
+        String closedUrl;
+        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(200))) {
+            closedUrl = dependency.url();
         }
-        try (Shop shop = open(stack, hook(gone, true))) {
-            UUID id = shop.due(NAME, "k");
-            assertThat(shop.answersTo(id, 1).get(0))
+        try (ExecutorFixture shop = open(stack, hook(closedUrl, true))) {
+            UUID id = shop.sendDue(NAME, "k");
+            assertThat(shop.repliesTo(id, 1).get(0))
                     .containsEntry("tailrace-attempt", "0")
                     .containsEntry("tailrace-error-message", "localhost (ConnectException) is unavailable");
             assertThat(Long.parseLong(
-                            String.valueOf(shop.answersTo(id, 1).get(0).get("tailrace-wait"))))
+                            String.valueOf(shop.repliesTo(id, 1).get(0).get("tailrace-wait"))))
                     .isBetween(1L, 200L);
         }
     }
@@ -94,9 +94,9 @@ class WebhookTest {
     /** The request itself may crash the receiver, so it must not be retried forever. */
     @Test
     void missingResponseUsesAttempt(Stack stack) throws Exception {
-        try (Dependency dependency = new Dependency(number -> exchange -> {});
-                Shop shop = open(stack, hook(dependency.url(), true))) {
-            assertThat(shop.answersTo(shop.due(NAME, "k"), 1).get(0))
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {});
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            assertThat(shop.repliesTo(shop.sendDue(NAME, "k"), 1).get(0))
                     .containsEntry("tailrace-kind", "failed")
                     .containsEntry("tailrace-attempt", "1")
                     .containsEntry(
@@ -108,10 +108,10 @@ class WebhookTest {
     @Test
     void retriableStatusUsesAttempt(Stack stack) throws Exception {
         List<Integer> statuses = List.of(404, 408, 409, 425, 401, 307);
-        try (Dependency dependency = new Dependency(number -> Dependency.status(statuses.get(number - 1)));
-                Shop shop = open(stack, hook(dependency.url(), true))) {
+        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(statuses.get(number - 1)));
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
             for (int status : statuses) {
-                assertThat(shop.answersTo(shop.due(NAME, "k" + status), 1).get(0))
+                assertThat(shop.repliesTo(shop.sendDue(NAME, "k" + status), 1).get(0))
                         .as("HTTP %d", status)
                         .containsEntry("tailrace-kind", "failed")
                         .containsEntry("tailrace-attempt", "1");
@@ -121,47 +121,47 @@ class WebhookTest {
 
     @Test
     void aServerErrorUsesAnAttemptWhileOtherCommandsSucceed(Stack stack) throws Exception {
-        try (Dependency dependency = new Dependency(number -> Dependency.status(number == 2 ? 200 : 500));
-                Shop shop = open(stack, hook(dependency.url(), true))) {
-            UUID id = shop.due(NAME, "k");
-            assertThat(shop.answersTo(id, 1).get(0)).containsEntry("tailrace-attempt", "0");
-            shop.awaitStatus(shop.due(NAME, "other"), "COMPLETED");
+        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(number == 2 ? 200 : 500));
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            UUID id = shop.sendDue(NAME, "k");
+            assertThat(shop.repliesTo(id, 1).get(0)).containsEntry("tailrace-attempt", "0");
+            shop.awaitStatus(shop.sendDue(NAME, "other"), "COMPLETED");
             stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
-            shop.release(shop.answerRecordsTo(id, 1).get(0));
+            shop.dispatch(shop.replyRecordsTo(id, 1).get(0));
 
-            assertThat(shop.answersTo(id, 2).get(1)).containsEntry("tailrace-attempt", "1");
+            assertThat(shop.repliesTo(id, 2).get(1)).containsEntry("tailrace-attempt", "1");
         }
     }
 
     @Test
     void permanentErrorStatusBecomesDeadLetterWithoutRetry(Stack stack) throws Exception {
-        try (Dependency dependency = new Dependency(number -> exchange -> {
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
                     byte[] secret = "t0ps3cret".getBytes(java.nio.charset.StandardCharsets.UTF_8);
                     exchange.getResponseHeaders().set("Location", "http://localhost:1/");
                     exchange.sendResponseHeaders(number == 1 ? 400 : 301, secret.length);
                     exchange.getResponseBody().write(secret);
                 });
-                Shop shop = open(stack, hook(dependency.url(), true))) {
-            UUID bad = shop.due(NAME, "k");
-            assertThat(shop.answersTo(bad, 1).get(0))
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            UUID bad = shop.sendDue(NAME, "k");
+            assertThat(shop.repliesTo(bad, 1).get(0))
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "rejected")
                     .containsEntry("tailrace-error-message", "localhost returned HTTP 400");
-            UUID moved = shop.due(NAME, "k");
-            assertThat(shop.answersTo(moved, 1).get(0))
+            UUID moved = shop.sendDue(NAME, "k");
+            assertThat(shop.repliesTo(moved, 1).get(0))
                     .containsEntry("tailrace-reason", "rejected")
                     .containsEntry("tailrace-error-message", "localhost returned HTTP 301; redirects are not followed");
-            assertThat(shop.row(bad).toString() + shop.row(moved) + shop.answersTo(bad, 1))
+            assertThat(shop.row(bad).toString() + shop.row(moved) + shop.repliesTo(bad, 1))
                     .doesNotContain("t0ps3cret");
         }
     }
 
     @Test
     void rejectsPrivateAddressWithoutSendingRequest(Stack stack) throws Exception {
-        try (Dependency dependency = new Dependency(number -> Dependency.status(200));
-                Shop shop = open(stack, hook(dependency.url(), false))) {
-            UUID id = shop.due(NAME, "k");
-            assertThat(shop.answersTo(id, 1).get(0))
+        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(200));
+                ExecutorFixture shop = open(stack, hook(dependency.url(), false))) {
+            UUID id = shop.sendDue(NAME, "k");
+            assertThat(shop.repliesTo(id, 1).get(0))
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "rejected");
             assertThat(shop.row(id).get("last_error")).contains("localhost resolves to", "allow-private");
@@ -171,17 +171,19 @@ class WebhookTest {
 
     @Test
     void refusesStartIfWebhookAndHandlerShareName(Stack stack) throws Exception {
-        try (Shop shop = Shop.open(
+        try (ExecutorFixture shop = ExecutorFixture.open(
                 stack,
-                Configs.executor(1).with(Duration.ofMinutes(1), Map.of(NAME, hook("https://hooks.example", false))))) {
-            assertThatThrownBy(() -> shop.executor(Effects.succeeding(NAME)))
+                ExecutorTestConfigs.executor(1)
+                        .with(Duration.ofMinutes(1), Map.of(NAME, hook("https://hooks.example", false))))) {
+            assertThatThrownBy(() -> shop.executor(EffectHandlers.succeeding(NAME)))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("executor.webhooks." + NAME);
         }
     }
 
-    private static Shop open(Stack stack, WebhookConfig hook) throws Exception {
-        Shop shop = Shop.open(stack, Configs.executor(4).with(Duration.ofMinutes(1), Map.of(NAME, hook)));
+    private static ExecutorFixture open(Stack stack, WebhookConfig hook) throws Exception {
+        ExecutorFixture shop = ExecutorFixture.open(
+                stack, ExecutorTestConfigs.executor(4).with(Duration.ofMinutes(1), Map.of(NAME, hook)));
         shop.executor(shop.config, new SimpleMeterRegistry(), Handlers.none());
         return shop;
     }

@@ -23,7 +23,7 @@ public final class Directories {
 
     private Directories() {}
 
-    public static Path temporary(String prefix) {
+    public static Path createTemporary(String prefix) {
         try {
             return Files.createTempDirectory(prefix);
         } catch (IOException e) {
@@ -51,17 +51,17 @@ public final class Directories {
             } catch (FileAlreadyExistsException known) {
                 // The checks below also cover an existing directory.
             }
-            PosixFileAttributes found =
+            PosixFileAttributes attributes =
                     Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
             Path probe = Files.createTempFile("tailrace-", ".owner");
             UserPrincipal user = Files.getOwner(probe);
             Files.delete(probe);
-            boolean othersWrite = found.permissions().contains(PosixFilePermission.GROUP_WRITE)
-                    || found.permissions().contains(PosixFilePermission.OTHERS_WRITE);
-            if (!found.isDirectory() || !found.owner().equals(user) || othersWrite) {
+            boolean othersWrite = attributes.permissions().contains(PosixFilePermission.GROUP_WRITE)
+                    || attributes.permissions().contains(PosixFilePermission.OTHERS_WRITE);
+            if (!attributes.isDirectory() || !attributes.owner().equals(user) || othersWrite) {
                 throw new EmbeddedStartException(
                         "%s belongs to %s, or other users may write to it. Choose a directory of your own with -D%s=<directory>."
-                                .formatted(directory, found.owner().getName(), PostgresBinaries.CACHE_PROPERTY));
+                                .formatted(directory, attributes.owner().getName(), PostgresBinaries.CACHE_PROPERTY));
             }
             return directory;
         } catch (IOException e) {

@@ -35,12 +35,12 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private static final int JOINING_NODE = 2;
     private static final String CLIENT_LISTENER = "PLAINTEXT";
     private static final String CONTROLLER_LISTENER = "CONTROLLER";
-    private static final int START_SECONDS = 60;
-    private static final int STOP_SECONDS = 15;
+    private static final int START_TIMEOUT_SECONDS = 60;
+    private static final int STOP_TIMEOUT_SECONDS = 15;
 
     private final int advertisedPort;
     /** The node that runs the controller; null if this node does. */
-    private final @Nullable EmbeddedBroker first;
+    private final @Nullable EmbeddedBroker controllerNode;
 
     private int controllerPort;
     private @Nullable KafkaRaftServer server;
@@ -48,7 +48,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private EmbeddedBroker(Builder builder) {
         super("Kafka", "tailrace-broker-", builder);
         this.advertisedPort = builder.advertisedPort;
-        this.first = builder.first;
+        this.controllerNode = builder.controllerNode;
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -59,7 +59,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     /** Not thread-safe. */
     public static final class Builder extends Options<Builder> {
         private int advertisedPort;
-        private @Nullable EmbeddedBroker first;
+        private @Nullable EmbeddedBroker controllerNode;
 
         private Builder() {
             settings.put("auto.create.topics.enable", "false");
@@ -100,7 +100,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
 
         /** Joins a running broker's cluster as a second node without a controller. The first node must not be restarted. */
         public Builder joining(EmbeddedBroker running) {
-            this.first = running;
+            this.controllerNode = running;
             return this;
         }
 
@@ -145,12 +145,15 @@ public final class EmbeddedBroker extends EmbeddedServer {
         stopper.setDaemon(true);
         stopper.start();
         try {
-            stopper.join(TimeUnit.SECONDS.toMillis(STOP_SECONDS));
+            stopper.join(TimeUnit.SECONDS.toMillis(STOP_TIMEOUT_SECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         if (stopper.isAlive()) {
-            LOG.warn("Kafka on port {} did not stop within {} s; its threads are left running", port, STOP_SECONDS);
+            LOG.warn(
+                    "Kafka on port {} did not stop within {} s; its threads are left running",
+                    port,
+                    STOP_TIMEOUT_SECONDS);
         } else {
             LOG.info("Kafka on port {} stopped", port);
         }
@@ -160,7 +163,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     void startServer() {
 
         try {
-            controllerPort = first == null ? LocalPorts.free() : first.controllerPort;
+            controllerPort = controllerNode == null ? LocalPorts.findFree() : controllerNode.controllerPort;
             server = startWithoutExit(new KafkaConfig(configuration(), false));
         } catch (RuntimeException e) {
             throw new EmbeddedStartException(
@@ -179,23 +182,23 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private static KafkaRaftServer startWithoutExit(KafkaConfig config) {
         synchronized (EmbeddedBroker.class) {
             CompletableFuture<KafkaRaftServer> outcome = new CompletableFuture<>();
-            Exit.Procedure giveUp = (status, message) -> {
+            Exit.Procedure failStartup = (status, message) -> {
                 IllegalStateException reason = new IllegalStateException(
                         "the broker exited with status " + status + "; see its log for the cause");
                 outcome.completeExceptionally(reason);
                 throw reason;
             };
-            Exit.setExitProcedure(giveUp);
-            Exit.setHaltProcedure(giveUp);
+            Exit.setExitProcedure(failStartup);
+            Exit.setHaltProcedure(failStartup);
             Thread starter = new Thread(() -> startup(config, outcome), "tailrace-broker-start");
             starter.setDaemon(true);
             starter.start();
             try {
-                return outcome.get(START_SECONDS, TimeUnit.SECONDS);
+                return outcome.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             } catch (ExecutionException e) {
                 throw new IllegalStateException(e.getCause());
             } catch (TimeoutException e) {
-                throw new IllegalStateException("startup did not finish within " + START_SECONDS + " s", e);
+                throw new IllegalStateException("startup did not finish within " + START_TIMEOUT_SECONDS + " s", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted", e);
@@ -225,13 +228,15 @@ public final class EmbeddedBroker extends EmbeddedServer {
 
     private Map<String, String> configuration() {
         Map<String, String> all = new LinkedHashMap<>(settings);
-        String forClients = CLIENT_LISTENER + "://127.0.0.1:" + port;
-        all.put("process.roles", first == null ? "broker,controller" : "broker");
+        String clientListener = CLIENT_LISTENER + "://127.0.0.1:" + port;
+        all.put("process.roles", controllerNode == null ? "broker,controller" : "broker");
         all.put("node.id", Integer.toString(node()));
         all.put("controller.quorum.voters", NODE + "@127.0.0.1:" + controllerPort);
         all.put(
                 "listeners",
-                first == null ? forClients + "," + CONTROLLER_LISTENER + "://127.0.0.1:" + controllerPort : forClients);
+                controllerNode == null
+                        ? clientListener + "," + CONTROLLER_LISTENER + "://127.0.0.1:" + controllerPort
+                        : clientListener);
         all.put(
                 "advertised.listeners",
                 CLIENT_LISTENER + "://127.0.0.1:" + (advertisedPort == 0 ? port : advertisedPort));
@@ -253,7 +258,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         try {
             new Formatter()
                     .setPrintStream(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))
-                    .setClusterId(first == null ? Uuid.randomUuid().toString() : first.clusterId())
+                    .setClusterId(controllerNode == null ? Uuid.randomUuid().toString() : controllerNode.clusterId())
                     .setNodeId(node())
                     .setControllerListenerName(CONTROLLER_LISTENER)
                     .setMetadataLogDirectory(data.toString())
@@ -267,7 +272,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     }
 
     private int node() {
-        return first == null ? NODE : JOINING_NODE;
+        return controllerNode == null ? NODE : JOINING_NODE;
     }
 
     private String clusterId() throws IOException {
@@ -278,8 +283,8 @@ public final class EmbeddedBroker extends EmbeddedServer {
         return meta.getProperty("cluster.id");
     }
 
-    private static String rootMessage(Throwable thrown) {
-        Throwable cause = thrown;
+    private static String rootMessage(Throwable error) {
+        Throwable cause = error;
         for (Throwable next = cause.getCause(); next != null; next = next.getCause()) {
             cause = next;
         }

@@ -23,17 +23,17 @@ public final class EmbeddedPostgres extends EmbeddedServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedPostgres.class);
     private static final String SUPERUSER = "postgres";
-    private static final int START_SECONDS = 60;
-    private static final int FAST_STOP_SECONDS = 8;
+    private static final int START_TIMEOUT_SECONDS = 60;
+    private static final int FAST_STOP_TIMEOUT_SECONDS = 8;
 
     private final String version;
-    private final Path programs;
+    private final Path binDirectory;
     private boolean running;
 
-    private EmbeddedPostgres(Builder builder, Path programs) {
+    private EmbeddedPostgres(Builder builder, Path binDirectory) {
         super("PostgreSQL", "tailrace-postgres-", builder);
         this.version = builder.version;
-        this.programs = programs;
+        this.binDirectory = binDirectory;
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -131,14 +131,14 @@ public final class EmbeddedPostgres extends EmbeddedServer {
     @Override
     public synchronized void stop() {
         if (running) {
-            halt();
+            shutDown();
         }
     }
 
     /** Stops without a checkpoint, like a crash. The next start recovers from the WAL. */
     public synchronized void stopImmediate() {
         if (running) {
-            control("stop", "-w", "-m", "immediate");
+            runPgCtl("stop", "-w", "-m", "immediate");
             running = false;
             LOG.info("PostgreSQL on port {} stopped without a checkpoint", port);
         }
@@ -152,22 +152,22 @@ public final class EmbeddedPostgres extends EmbeddedServer {
             return;
         }
         String found = read(versionFile).strip();
-        String wanted = PostgresBinaries.majorVersion(version);
-        if (!found.equals(wanted)) {
+        String expected = PostgresBinaries.majorVersion(version);
+        if (!found.equals(expected)) {
             throw new EmbeddedStartException("The data in " + data + " were made by PostgreSQL " + found
-                    + ", but the embedded version is " + wanted
+                    + ", but the embedded version is " + expected
                     + ". Choose another directory, or remove this one if its data are no longer needed.");
         }
         // A killed JVM leaves its server running, and two servers would corrupt the directory.
-        if (serves()) {
+        if (isServerAlive()) {
             LOG.warn("PostgreSQL from an earlier run is still using {}; stopping it first", data);
-            halt();
+            shutDown();
         }
     }
 
     private void initialise() {
         PostgresCommand.Result result = PostgresCommand.run(
-                programs.resolve("initdb"),
+                binDirectory.resolve("initdb"),
                 List.of(
                         "-D",
                         data.toString(),
@@ -193,7 +193,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         settings.forEach((name, value) -> options.add("-c " + name + "=" + value.replace(" ", "\\ ")));
         Path log = data.resolve("server.log");
         PostgresCommand.Result result = PostgresCommand.run(
-                programs.resolve("pg_ctl"),
+                binDirectory.resolve("pg_ctl"),
                 List.of(
                         "-D",
                         data.toString(),
@@ -203,7 +203,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                         String.join(" ", options),
                         "-w",
                         "-t",
-                        Integer.toString(START_SECONDS),
+                        Integer.toString(START_TIMEOUT_SECONDS),
                         "start"));
         if (result.exitCode() != 0) {
             throw new EmbeddedStartException("PostgreSQL did not start on port " + port + " in " + data + ":\n"
@@ -213,27 +213,28 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         LOG.info("PostgreSQL {} started on port {}, data in {}", version, port, data);
     }
 
-    private void halt() {
-        if (control("stop", "-w", "-t", Integer.toString(FAST_STOP_SECONDS), "-m", "fast") != 0 && serves()) {
+    private void shutDown() {
+        if (runPgCtl("stop", "-w", "-t", Integer.toString(FAST_STOP_TIMEOUT_SECONDS), "-m", "fast") != 0
+                && isServerAlive()) {
             LOG.warn(
                     "PostgreSQL in {} did not stop within {} s; forcing an immediate shutdown",
                     data,
-                    FAST_STOP_SECONDS);
-            control("stop", "-w", "-m", "immediate");
+                    FAST_STOP_TIMEOUT_SECONDS);
+            runPgCtl("stop", "-w", "-m", "immediate");
         }
         running = false;
         LOG.info("PostgreSQL in {} stopped", data);
     }
 
-    private boolean serves() {
-        return control("status") == 0;
+    private boolean isServerAlive() {
+        return runPgCtl("status") == 0;
     }
 
-    private int control(String... action) {
-        StalePidFile.delete(data);
+    private int runPgCtl(String... action) {
+        StalePidFile.deleteIfStale(data);
         List<String> arguments = new ArrayList<>(List.of("-D", data.toString()));
         arguments.addAll(List.of(action));
-        return PostgresCommand.run(programs.resolve("pg_ctl"), arguments).exitCode();
+        return PostgresCommand.run(binDirectory.resolve("pg_ctl"), arguments).exitCode();
     }
 
     private static String read(Path file) {

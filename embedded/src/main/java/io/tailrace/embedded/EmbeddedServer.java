@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class EmbeddedServer implements AutoCloseable {
 
-    private static final int FREE_PORT_TRIES = 5;
+    private static final int MAX_PORT_ATTEMPTS = 5;
 
     final Path data;
     final Map<String, String> settings;
@@ -28,7 +28,7 @@ public abstract class EmbeddedServer implements AutoCloseable {
         Path given = options.dataDirectory;
         this.name = name;
         this.temporary = given == null;
-        this.data = given == null ? Directories.temporary(directoryPrefix) : Directories.create(given);
+        this.data = given == null ? Directories.createTemporary(directoryPrefix) : Directories.create(given);
         this.settings = Map.copyOf(options.settings);
         this.port = options.port;
         this.stopOnExit = options.stopOnExit;
@@ -105,7 +105,7 @@ public abstract class EmbeddedServer implements AutoCloseable {
         }
         try {
             Runtime.getRuntime().removeShutdownHook(exitHook);
-        } catch (IllegalStateException exiting) {
+        } catch (IllegalStateException e) {
             // The JVM is already running its hooks.
         }
     }
@@ -134,13 +134,13 @@ public abstract class EmbeddedServer implements AutoCloseable {
 
     private void startOnFreePort() {
         for (int attempt = 1; ; attempt++) {
-            port = LocalPorts.free();
+            port = LocalPorts.findFree();
             try {
                 start();
                 return;
             } catch (EmbeddedStartException e) {
                 // Retry only if another process took the port between the check and the bind.
-                if (attempt == FREE_PORT_TRIES || !LocalPorts.wasTaken(port, e)) {
+                if (attempt == MAX_PORT_ATTEMPTS || !LocalPorts.wasTaken(port, e)) {
                     throw e;
                 }
             }

@@ -15,26 +15,26 @@ final class LocalPorts {
     private LocalPorts() {}
 
     /** The range is below the ephemeral ports, so that no outgoing connection takes a server's port. */
-    private static final int FIRST = 15_000;
+    private static final int MIN_PORT = 15_000;
 
-    private static final int LAST = 32_000;
+    private static final int MAX_PORT = 32_000;
 
-    private static final int TRIES = 200;
+    private static final int MAX_ATTEMPTS = 200;
 
     /** Counts from a random start, so that two calls never return the same port before either is bound. */
     private static final AtomicInteger NEXT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(LAST - FIRST));
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(MAX_PORT - MIN_PORT));
 
     /** Returns a currently free port. Another process may bind it first, so callers must be prepared to retry. */
-    static int free() {
-        for (int attempt = 0; attempt < TRIES; attempt++) {
-            int port = FIRST + NEXT.getAndIncrement() % (LAST - FIRST);
+    static int findFree() {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            int port = MIN_PORT + NEXT.getAndIncrement() % (MAX_PORT - MIN_PORT);
             if (isFree(port)) {
                 return port;
             }
         }
         throw new EmbeddedStartException("None of %d ports tried between %d and %d on the loopback address is free."
-                .formatted(TRIES, FIRST, LAST));
+                .formatted(MAX_ATTEMPTS, MIN_PORT, MAX_PORT));
     }
 
     /** Whether a server could bind this port now. A port in TIME_WAIT counts as free. */
@@ -42,7 +42,7 @@ final class LocalPorts {
         try {
             bindOnce(port);
             return true;
-        } catch (IOException inUse) {
+        } catch (IOException e) {
             return false;
         }
     }
@@ -50,14 +50,14 @@ final class LocalPorts {
     static void requireFree(int port, String server) {
         try {
             bindOnce(port);
-        } catch (IOException inUse) {
-            boolean forbidden = String.valueOf(inUse.getMessage()).contains("Permission denied");
+        } catch (IOException e) {
+            boolean forbidden = String.valueOf(e.getMessage()).contains("Permission denied");
             throw new EmbeddedStartException(
                     (forbidden
                                     ? "Port %d for %s is not allowed for this user (%s). Choose a port above 1023."
                                     : "Port %d for %s is in use (%s). Stop the process that uses it, or choose another port.")
-                            .formatted(port, server, inUse.getMessage()),
-                    inUse,
+                            .formatted(port, server, e.getMessage()),
+                    e,
                     OptionalInt.of(port));
         }
     }

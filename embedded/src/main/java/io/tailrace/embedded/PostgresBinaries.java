@@ -50,10 +50,10 @@ final class PostgresBinaries {
 
     /** The directory that holds {@code postgres}, {@code initdb} and {@code pg_ctl}. */
     static Path directory(String version, ClassLoader archives) {
-        String system = system();
-        Path home = cache().resolve("postgres-" + version + "-" + system);
+        String platform = platform();
+        Path home = cache().resolve("postgres-" + version + "-" + platform);
         if (!Files.isDirectory(home)) {
-            unpack(archives, "postgres-" + system + ".txz", home);
+            unpack(archives, "postgres-" + platform + ".txz", home);
         }
         return home.resolve("bin");
     }
@@ -77,7 +77,7 @@ final class PostgresBinaries {
                 Path.of(System.getProperty("java.io.tmpdir"), "tailrace-" + System.getProperty("user.name")));
     }
 
-    private static String system() {
+    private static String platform() {
         String name = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
         String architecture = System.getProperty("os.arch", "").toLowerCase(Locale.ROOT);
         String os = name.startsWith("linux") ? "linux" : name.startsWith("mac") ? "darwin" : name;
@@ -96,16 +96,16 @@ final class PostgresBinaries {
                             + " is not on the class path). Linux and macOS on amd64 and arm64 are supported; elsewhere use an external PostgreSQL.");
         }
         Path parent = Directories.create(home.resolveSibling("."));
-        try (InputStream closing = in) {
-            Path fresh = Files.createTempDirectory(parent, ".unpacking-");
-            Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString("rwxr-xr-x"));
-            extract(closing, fresh);
+        try (InputStream stream = in) {
+            Path staging = Files.createTempDirectory(parent, ".unpacking-");
+            Files.setPosixFilePermissions(staging, PosixFilePermissions.fromString("rwxr-xr-x"));
+            extract(stream, staging);
             try {
-                Files.move(fresh, home, StandardCopyOption.ATOMIC_MOVE);
-            } catch (FileSystemException another) {
-                Directories.delete(fresh);
+                Files.move(staging, home, StandardCopyOption.ATOMIC_MOVE);
+            } catch (FileSystemException moveError) {
+                Directories.delete(staging);
                 if (!Files.isDirectory(home)) {
-                    throw another;
+                    throw moveError;
                 }
             }
         } catch (IOException e) {
@@ -135,9 +135,9 @@ final class PostgresBinaries {
                     Files.createLink(target, into.resolve(entry.getLinkName()));
                 } else {
                     Files.copy(tar, target);
-                    boolean runs = (entry.getMode() & 0100) != 0;
+                    boolean executable = (entry.getMode() & 0100) != 0;
                     Files.setPosixFilePermissions(
-                            target, PosixFilePermissions.fromString(runs ? "rwxr-xr-x" : "rw-r--r--"));
+                            target, PosixFilePermissions.fromString(executable ? "rwxr-xr-x" : "rw-r--r--"));
                 }
             }
         }

@@ -19,7 +19,7 @@ final class StalePidFile {
 
     private StalePidFile() {}
 
-    static void delete(Path data) {
+    static void deleteIfStale(Path data) {
         Path file = data.resolve("postmaster.pid");
         try {
             if (!Files.exists(file)) {
@@ -31,9 +31,9 @@ final class StalePidFile {
                 LOG.warn("Process {} is not the PostgreSQL server of {}; deleting the stale postmaster.pid", pid, data);
                 Files.deleteIfExists(file);
             }
-        } catch (IOException | NumberFormatException unreadable) {
+        } catch (IOException | NumberFormatException e) {
             // The file is being written or deleted, or belongs to another user. pg_ctl reports any real problem.
-            LOG.debug("Cannot check whether {} is stale", file, unreadable);
+            LOG.debug("Cannot check whether {} is stale", file, e);
         }
     }
 

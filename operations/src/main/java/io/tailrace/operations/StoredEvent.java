@@ -20,7 +20,7 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
 
     /** Returns empty if the payload was too large and was omitted from the raw record. */
     public static Optional<StoredEvent> of(ConsumerRecord<byte[], byte[]> record) {
-        Headers headers = KafkaHeaders.from(record.headers());
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
         Bytes payload = record.value() == null ? null : Bytes.of(record.value());
         return headers.text(HeaderName.PAYLOAD).equals(Optional.of("omitted"))
                 ? Optional.empty()

@@ -44,7 +44,7 @@ public final class StoredHeaders {
                 }
             }
             return Optional.of(headers.build());
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             return Optional.empty();
         }
     }

@@ -10,7 +10,7 @@ import java.time.Instant;
  */
 public record TimeWindow(Instant since, Instant until) {
 
-    public static final TimeWindow ALWAYS = new TimeWindow(Instant.MIN, Instant.MAX);
+    public static final TimeWindow UNBOUNDED = new TimeWindow(Instant.MIN, Instant.MAX);
 
     public TimeWindow {
         if (!since.isBefore(until)) {

@@ -34,7 +34,10 @@ public final class Command extends Row<Command> {
      */
     public static Command of(String name) {
         return new Command(
-                Text.name("command_name", name, RowName.command(name)), null, OptionalInt.empty(), Content.EMPTY);
+                TextValidator.checkName("command_name", name, RowName.command(name)),
+                null,
+                OptionalInt.empty(),
+                Content.EMPTY);
     }
 
     /**
@@ -44,7 +47,8 @@ public final class Command extends Row<Command> {
      * @param onDuplicate the action to take if a pending command already has this key
      */
     public Command dedup(String dedupKey, OnDuplicate onDuplicate) {
-        Dedup changed = new Dedup(Text.required("dedup_key", dedupKey, Content.MAX_KEY), onDuplicate);
+        Dedup changed =
+                new Dedup(TextValidator.checkRequired("dedup_key", dedupKey, Content.MAX_KEY_LENGTH), onDuplicate);
         return new Command(name, changed, maxAttempts, content());
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Commands {
 
     /** Delays use the database's clock, because that clock later decides whether the command is due. */
-    private static final String WHEN = "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
+    private static final String RUN_AT = "coalesce(instant::timestamptz, clock_timestamp() + delay::interval, now())";
 
     /** Generates the ids first, because RETURNING would require the SELECT privilege. Locks only the new rows. */
     private static final String INSERT = """
@@ -37,23 +37,23 @@ public final class Commands {
                     on_duplicate => on_duplicate, run_at => %s, %s) AS result FROM :rows :order)
             SELECT (result).scheduled, (result).outcome FROM made :order""";
 
-    private record Scheduled(UUID id, String outcome) {}
+    private record ScheduleResult(UUID id, String outcome) {}
 
-    private final Origins origins;
-    private final Batch.Sql insert;
-    private final Batch.Sql schedule;
+    private final OriginResolver origins;
+    private final RowBatch.BatchSql insert;
+    private final RowBatch.BatchSql schedule;
     private final String cancel;
     private final String reschedule;
     private final String runNow;
 
-    Commands(TableNames tables, Origins origins) {
+    Commands(TableNames tables, OriginResolver origins) {
         String schema = TableNames.quoted(tables.schema());
         this.origins = origins;
-        this.insert = Batch.Sql.of(
-                INSERT, schema, tables.qualified(tables.internalCommand()), Batch.COLUMNS, Batch.VALUES, WHEN);
-        this.schedule = Batch.Sql.of(SCHEDULE, schema, WHEN, Batch.ARGUMENTS);
+        this.insert = RowBatch.BatchSql.of(
+                INSERT, schema, tables.qualified(tables.internalCommand()), RowBatch.COLUMNS, RowBatch.VALUES, RUN_AT);
+        this.schedule = RowBatch.BatchSql.of(SCHEDULE, schema, RUN_AT, RowBatch.ARGUMENTS);
         this.cancel = "SELECT " + schema + ".cancel_command(?::uuid)";
-        this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + WHEN
+        this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + RUN_AT
                 + ") FROM (VALUES (?::text, ?::text)) AS r (instant, delay)";
         this.runNow = "SELECT " + schema + ".run_command_now(?::uuid)";
     }
@@ -99,7 +99,7 @@ public final class Commands {
      *     caller rolls back
      */
     public List<UUID> scheduleAll(Connection connection, List<Command> commands) throws SQLException {
-        return write(connection, commands, Collections.nCopies(commands.size(), RunAt.ONCE));
+        return write(connection, commands, Collections.nCopies(commands.size(), RunAt.NOW));
     }
 
     /** Schedules commands to run no earlier than the given instant. See {@link #scheduleAll(Connection, List)}. */
@@ -124,48 +124,48 @@ public final class Commands {
 
     /** Cancels a pending command, so that it never runs. */
     public CommandChange cancel(Connection connection, UUID id) throws SQLException {
-        return change(connection, cancel, id, null);
+        return executeChange(connection, cancel, id, null);
     }
 
     /** Changes when a pending command is due. A command moved into the future does not block its ordering key. */
     public CommandChange reschedule(Connection connection, UUID id, Instant runAt) throws SQLException {
-        return change(connection, reschedule, id, RunAt.at(runAt));
+        return executeChange(connection, reschedule, id, RunAt.at(runAt));
     }
 
     /** Makes a pending command due after the given delay from now. */
     public CommandChange reschedule(Connection connection, UUID id, Duration delay) throws SQLException {
-        return change(connection, reschedule, id, RunAt.after(delay));
+        return executeChange(connection, reschedule, id, RunAt.after(delay));
     }
 
     /** Makes a pending command due now, even if it is waiting for a retry. */
     public CommandChange runNow(Connection connection, UUID id) throws SQLException {
-        return change(connection, runNow, id, null);
+        return executeChange(connection, runNow, id, null);
     }
 
     private List<UUID> write(Connection connection, List<Command> commands, List<RunAt> times) throws SQLException {
-        Batch batch = new Batch();
+        RowBatch batch = new RowBatch();
         Iterator<RunAt> time = times.iterator();
         for (Command command : commands) {
             batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
         }
-        Batch.Sql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
-        List<Scheduled> results = batch.write(
+        RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
+        List<ScheduleResult> results = batch.write(
                 connection,
                 sql,
                 origins.current(),
-                row -> new Scheduled(row.getObject(1, UUID.class), row.getString(2)));
+                row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
         Iterator<Command> command = commands.iterator();
-        for (Scheduled result : results) {
+        for (ScheduleResult result : results) {
             Command.Dedup dedup = command.next().dedup();
             boolean running = result.outcome().equals("RUNNING");
             if (dedup != null && (running || result.outcome().equals("REJECTED"))) {
                 throw new DuplicateCommandException(dedup.key(), result.id(), running);
             }
         }
-        return results.stream().map(Scheduled::id).toList();
+        return results.stream().map(ScheduleResult::id).toList();
     }
 
-    private static CommandChange change(Connection connection, String sql, UUID id, @Nullable RunAt runAt)
+    private static CommandChange executeChange(Connection connection, String sql, UUID id, @Nullable RunAt runAt)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.setObject(1, id);

@@ -19,7 +19,7 @@ record Content(
         @Nullable UUID id, @Nullable String key, Payload payload, Map<String, String> headers, boolean standsAlone) {
 
     /** In characters. A key of this length fits in a database index entry and a Kafka record key. */
-    static final int MAX_KEY = 512;
+    static final int MAX_KEY_LENGTH = 512;
 
     /** Limit on the total UTF-8 size of a row's custom header names and values. */
     static final int MAX_HEADER_BYTES = 16 * 1024;
@@ -31,7 +31,8 @@ record Content(
     }
 
     Content withKey(@Nullable String value) {
-        return new Content(id, Text.optional("ordering_key", value, MAX_KEY), payload, headers, standsAlone);
+        return new Content(
+                id, TextValidator.checkOptional("ordering_key", value, MAX_KEY_LENGTH), payload, headers, standsAlone);
     }
 
     Content withPayload(Payload value) {
@@ -43,23 +44,24 @@ record Content(
             throw new IllegalArgumentException(
                     "header '" + name + "' cannot be used: the name is empty or reserved by Tailrace");
         }
-        Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(Text.storable("header name", name), Text.storable("header " + name, value));
-        int bytes = more.entrySet().stream()
-                .mapToInt(header -> bytes(header.getKey()) + bytes(header.getValue()))
+        Map<String, String> updated = new LinkedHashMap<>(headers);
+        updated.put(
+                TextValidator.checkStorable("header name", name), TextValidator.checkStorable("header " + name, value));
+        int bytes = updated.entrySet().stream()
+                .mapToInt(header -> utf8Length(header.getKey()) + utf8Length(header.getValue()))
                 .sum();
         if (bytes > MAX_HEADER_BYTES) {
             throw new IllegalArgumentException("with header '%s' the headers have %d bytes, at most %d are allowed"
                     .formatted(name, bytes, MAX_HEADER_BYTES));
         }
-        return new Content(id, key, payload, Collections.unmodifiableMap(more), standsAlone);
+        return new Content(id, key, payload, Collections.unmodifiableMap(updated), standsAlone);
     }
 
-    Content alone() {
+    Content withAutocommitAllowed() {
         return new Content(id, key, payload, headers, true);
     }
 
-    private static int bytes(String text) {
+    private static int utf8Length(String text) {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 }

@@ -26,19 +26,20 @@ public final class Event extends Row<Event> {
      * @param name {@code segment(.segment)+}, at most 200 characters, optionally ending in {@code .vN}
      */
     public static Event of(String name) {
-        return new Event(Text.name("event_name", name, RowName.event(name)), OptionalInt.empty(), Content.EMPTY);
+        return new Event(
+                TextValidator.checkName("event_name", name, RowName.event(name)), OptionalInt.empty(), Content.EMPTY);
     }
 
     /**
      * Sets the event's version, which must match the name's {@code .vN} suffix if present. Defaults to the suffix, or
      * 1.
      */
-    public Event version(int stated) {
-        if (name.version(OptionalInt.of(stated)).isEmpty()) {
+    public Event version(int eventVersion) {
+        if (name.version(OptionalInt.of(eventVersion)).isEmpty()) {
             throw new IllegalArgumentException(
-                    "event_version %d contradicts the name '%s' or is below 1".formatted(stated, name.text()));
+                    "event_version %d contradicts the name '%s' or is below 1".formatted(eventVersion, name.text()));
         }
-        return new Event(name, OptionalInt.of(stated), content());
+        return new Event(name, OptionalInt.of(eventVersion), content());
     }
 
     RowName name() {

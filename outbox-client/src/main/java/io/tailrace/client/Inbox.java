@@ -26,13 +26,13 @@ public final class Inbox {
         void run() throws E, SQLException;
     }
 
-    private final String begin;
-    private final String complete;
+    private final String beginSql;
+    private final String completeSql;
 
     Inbox(TableNames tables) {
         String schema = TableNames.quoted(tables.schema());
-        this.begin = "SELECT " + schema + ".begin_delivery(?, ?::uuid)";
-        this.complete = "SELECT " + schema + ".complete_delivery(?, ?::uuid)";
+        this.beginSql = "SELECT " + schema + ".begin_delivery(?, ?::uuid)";
+        this.completeSql = "SELECT " + schema + ".complete_delivery(?, ?::uuid)";
     }
 
     /**
@@ -60,10 +60,10 @@ public final class Inbox {
                     "the connection is in autocommit mode, so the work and its inbox row would commit separately; call "
                             + "setAutoCommit(false) first");
         }
-        InboxOutcome outcome = InboxOutcome.of(call(connection, begin, subscription, eventId));
+        InboxOutcome outcome = InboxOutcome.of(call(connection, beginSql, subscription, eventId));
         if (outcome == InboxOutcome.RAN) {
             work.run();
-            call(connection, complete, subscription, eventId);
+            call(connection, completeSql, subscription, eventId);
         }
         return outcome;
     }

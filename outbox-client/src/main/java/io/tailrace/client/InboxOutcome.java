@@ -11,11 +11,11 @@ public enum InboxOutcome {
     /** Skipped, because the event failed in an executor and is waiting for a retry or is a dead letter. */
     WAITING;
 
-    static InboxOutcome of(String answer) {
-        return switch (answer) {
+    static InboxOutcome of(String sqlResult) {
+        return switch (sqlResult) {
             case "RUN" -> RAN;
             case "DONE" -> DUPLICATE;
-            default -> valueOf(answer);
+            default -> valueOf(sqlResult);
         };
     }
 }

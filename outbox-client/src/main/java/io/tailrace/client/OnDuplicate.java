@@ -16,7 +16,7 @@ public enum OnDuplicate {
     /** Cancel the pending command and schedule the new one. */
     REPLACE;
 
-    String text() {
+    String sqlValue() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

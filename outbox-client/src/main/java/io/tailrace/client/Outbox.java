@@ -25,14 +25,15 @@ public final class Outbox {
     private static final String EMIT =
             "SELECT %s.emit(event_name => name, event_version => number::integer, %s) FROM :rows :order";
 
-    private final Batch.Sql statement;
-    private final Origins origins;
+    private final RowBatch.BatchSql statement;
+    private final OriginResolver origins;
 
-    Outbox(TableNames tables, OutboxMode mode, Origins origins) {
+    Outbox(TableNames tables, OutboxMode mode, OriginResolver origins) {
         String schema = TableNames.quoted(tables.schema());
         this.statement = mode == OutboxMode.MESSAGE
-                ? Batch.Sql.of(EMIT, schema, Batch.ARGUMENTS)
-                : Batch.Sql.of(INSERT, schema, tables.qualified(tables.outbox()), Batch.COLUMNS, Batch.VALUES);
+                ? RowBatch.BatchSql.of(EMIT, schema, RowBatch.ARGUMENTS)
+                : RowBatch.BatchSql.of(
+                        INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES);
         this.origins = origins;
     }
 
@@ -57,8 +58,8 @@ public final class Outbox {
      * @return their ids, in the same order
      */
     public List<UUID> publishAll(Connection connection, List<Event> events) throws SQLException {
-        Batch batch = new Batch();
-        events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.ONCE, null));
+        RowBatch batch = new RowBatch();
+        events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.NOW, null));
         return batch.write(connection, statement, origins.current(), row -> row.getObject(1, UUID.class));
     }
 }

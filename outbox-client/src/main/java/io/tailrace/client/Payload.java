@@ -14,19 +14,19 @@ record Payload(
         @Nullable Bytes binary,
         @Nullable String contentType) {
 
-    static final int MAX_CONTENT_TYPE = 255;
+    static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
     static final Payload NONE = new Payload(null, null, null);
 
     static Payload ofJson(String json) {
-        return new Payload(Text.storable("payload", json), null, null);
+        return new Payload(TextValidator.checkStorable("payload", json), null, null);
     }
 
     static Payload ofBinary(byte[] bytes, String contentType) {
-        return new Payload(null, Bytes.of(bytes.clone()), null).as(contentType);
+        return new Payload(null, Bytes.of(bytes.clone()), null).withContentType(contentType);
     }
 
-    Payload as(String type) {
-        return new Payload(json, binary, Text.required("content_type", type, MAX_CONTENT_TYPE));
+    Payload withContentType(String type) {
+        return new Payload(json, binary, TextValidator.checkRequired("content_type", type, MAX_CONTENT_TYPE_LENGTH));
     }
 }

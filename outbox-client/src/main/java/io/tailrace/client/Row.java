@@ -42,7 +42,7 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
 
     /** Sets a UTF-8 encoded JSON payload, which is delivered byte for byte. */
     public final S json(byte[] utf8) {
-        return json(Text.utf8("payload", utf8));
+        return json(TextValidator.decodeUtf8("payload", utf8));
     }
 
     /**
@@ -60,7 +60,7 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
      * @param contentType at most 255 characters
      */
     public final S contentType(String contentType) {
-        return with(content.withPayload(content.payload().as(contentType)));
+        return with(content.withPayload(content.payload().withContentType(contentType)));
     }
 
     /**
@@ -72,9 +72,9 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
     }
 
     /** Adds or replaces several custom headers. See {@link #header}. */
-    public final S headers(Map<String, String> more) {
+    public final S headers(Map<String, String> headers) {
         Content changed = content;
-        for (Map.Entry<String, String> header : more.entrySet()) {
+        for (Map.Entry<String, String> header : headers.entrySet()) {
             changed = changed.withHeader(header.getKey(), header.getValue());
         }
         return with(changed);
@@ -87,6 +87,6 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
 
     /** Allows writing this row in autocommit mode. Use it for a row that does not belong to another database change. */
     public final S standingAlone() {
-        return with(content.alone());
+        return with(content.withAutocommitAllowed());
     }
 }

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 record RunAt(@Nullable String instant, @Nullable String delay) {
 
-    static final RunAt ONCE = new RunAt(null, null);
+    static final RunAt NOW = new RunAt(null, null);
 
     /** The range of PostgreSQL's {@code timestamptz}. */
-    private static final Instant EARLIEST =
+    private static final Instant MIN_INSTANT =
             OffsetDateTime.of(-4711, 1, 1, 0, 0, 0, 0, ZoneOffset.UTC).toInstant();
 
-    private static final Instant LATEST =
+    private static final Instant MAX_INSTANT =
             OffsetDateTime.of(294276, 12, 31, 0, 0, 0, 0, ZoneOffset.UTC).toInstant();
 
-    private static final Duration LONGEST = Duration.ofDays(36_525);
+    private static final Duration MAX_DELAY = Duration.ofDays(36_525);
 
     private static final DateTimeFormatter TIMESTAMP = new DateTimeFormatterBuilder()
             .appendValue(ChronoField.YEAR_OF_ERA, 4, 6, SignStyle.NOT_NEGATIVE)
@@ -45,10 +45,10 @@ record RunAt(@Nullable String instant, @Nullable String delay) {
         if (instant.equals(Instant.MIN)) {
             return new RunAt("-infinity", null);
         }
-        if (instant.isBefore(EARLIEST) || instant.isAfter(LATEST)) {
+        if (instant.isBefore(MIN_INSTANT) || instant.isAfter(MAX_INSTANT)) {
             throw new IllegalArgumentException(
                     "run_at %s is not between %s and %s; use Instant.MAX for a command that is never due"
-                            .formatted(instant, EARLIEST, LATEST));
+                            .formatted(instant, MIN_INSTANT, MAX_INSTANT));
         }
         Instant micros = instant.truncatedTo(ChronoUnit.MICROS);
         Instant rounded = micros.equals(instant) ? micros : micros.plus(1, ChronoUnit.MICROS);
@@ -56,9 +56,9 @@ record RunAt(@Nullable String instant, @Nullable String delay) {
     }
 
     static RunAt after(Duration delay) {
-        if (delay.isNegative() || delay.compareTo(LONGEST) > 0) {
+        if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
             throw new IllegalArgumentException(
-                    "a delay of %s is not between 0 and %d days".formatted(delay, LONGEST.toDays()));
+                    "a delay of %s is not between 0 and %d days".formatted(delay, MAX_DELAY.toDays()));
         }
         Duration micros = delay.truncatedTo(ChronoUnit.MICROS);
         return new RunAt(null, (micros.equals(delay) ? micros : micros.plus(1, ChronoUnit.MICROS)).toString());

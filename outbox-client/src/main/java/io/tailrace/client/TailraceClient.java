@@ -16,7 +16,7 @@ public final class TailraceClient {
     private final Inbox inbox;
 
     private TailraceClient(TableNames tables, OutboxMode mode, OriginProvider provider) {
-        Origins origins = new Origins(provider);
+        OriginResolver origins = new OriginResolver(provider);
         this.outbox = new Outbox(tables, mode, origins);
         this.commands = new Commands(tables, origins);
         this.inbox = new Inbox(tables);

@@ -11,22 +11,23 @@ final class ForeignPublications {
 
     private ForeignPublications() {}
 
-    /** @param own Tailrace's publication, which {@link PublicationCheck} compares; empty if there is none */
-    static List<Difference> of(Connection connection, TableNames tables, String own) throws SQLException {
-        String sql = Template.resource("foreign_publications.sql");
-        List<Difference> found = new ArrayList<>();
+    /** @param ownPublication Tailrace's publication, which {@link PublicationCheck} compares; empty if there is none */
+    static List<Difference> findConflicts(Connection connection, TableNames tables, String ownPublication)
+            throws SQLException {
+        String sql = SqlTemplate.readResource("foreign_publications.sql");
+        List<Difference> differences = new ArrayList<>();
         for (String name :
                 List.of(tables.outbox(), tables.internalCommand(), TableNames.DELIVERY, TableNames.SOURCE, "pause")) {
             String table = tables.qualified(name);
-            found.addAll(Jdbc.list(
+            differences.addAll(SchemaJdbc.list(
                     connection,
                     sql,
                     row -> difference(row.getString(1), row.getString(2), row.getString(3)),
                     table,
                     table,
-                    own));
+                    ownPublication));
         }
-        return found;
+        return differences;
     }
 
     private static Difference difference(String table, String publication, String obstacle) {

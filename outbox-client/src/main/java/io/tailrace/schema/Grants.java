@@ -22,15 +22,15 @@ public record Grants(List<String> applications, List<String> writers) {
     }
 
     /** Returns the grant statements by role, in order. */
-    Map<String, String> sql(Template template, Scope scope) {
+    Map<String, String> sql(SqlTemplate template, Scope scope) {
         Map<String, String> byRole = new LinkedHashMap<>();
         applications.forEach(role -> byRole.put(role, sql(template.withRole(role), scope, "grants_inbox.sql")));
         writers.forEach(role -> byRole.put(role, sql(template.withRole(role), scope, "grants_writer.sql")));
         return byRole;
     }
 
-    private static String sql(Template template, Scope scope, String ofTheInbox) {
-        return template.fillResource(ofTheInbox)
+    private static String sql(SqlTemplate template, Scope scope, String inboxFile) {
+        return template.fillResource(inboxFile)
                 + (scope == Scope.ALL
                         ? template.fillResource("grants_tables.sql") + template.fillResource("insert_views.sql")
                         : "");

@@ -63,7 +63,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("emit", Scope.ALL),
             repeatable("inserts", Scope.ALL));
 
-    private static final Map<String, String> RELEASED_CHECKSUMS = Template.resource("released_checksums.properties")
+    private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
+                    "released_checksums.properties")
             .lines()
             .filter(line -> !line.startsWith("#"))
             .map(line -> line.split("=", 2))
@@ -99,7 +100,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** The statements that apply and record it, for one transaction. */
-    String sql(Template template) {
+    String sql(SqlTemplate template) {
         String statements = switch (kind) {
             case VERSIONED -> template.fill(text());
             case RETIRED -> "-- Its functions are in the repeatable files.\n";
@@ -133,13 +134,13 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     String text() {
-        return Template.resource(name() + ".sql");
+        return SqlTemplate.readResource(name() + ".sql");
     }
 
     private String functionNames() {
         return FUNCTION.matcher(text())
                 .results()
-                .map(match -> Template.literal(match.group(1)))
+                .map(match -> SqlTemplate.literal(match.group(1)))
                 .distinct()
                 .collect(Collectors.joining(", "));
     }

@@ -11,8 +11,8 @@ record MigrationHistory(List<Entry> entries) {
 
     record Entry(int version, String description, String checksum) {}
 
-    static MigrationHistory read(Connection connection, Template template) throws SQLException {
-        return new MigrationHistory(Jdbc.list(
+    static MigrationHistory read(Connection connection, SqlTemplate template) throws SQLException {
+        return new MigrationHistory(SchemaJdbc.list(
                 connection,
                 template.fill(
                         "SELECT version, description, checksum FROM ${schema}.schema_version ORDER BY version DESC"),

@@ -23,23 +23,23 @@ final class Migrator {
     private final TableNames tables;
     private final Scope scope;
     private final Ownership ownership;
-    private final Template template;
-    private final BusyTables busy;
-    private final List<String> done = new ArrayList<>();
+    private final SqlTemplate template;
+    private final MigrationLock lock;
+    private final List<String> changes = new ArrayList<>();
 
     Migrator(
             Connection connection,
             TableNames tables,
             Scope scope,
             Ownership ownership,
-            int tries,
+            int maxAttempts,
             Consumer<String> progress) {
         this.connection = connection;
         this.tables = tables;
         this.scope = scope;
         this.ownership = ownership;
-        this.template = Template.of(tables).with(ownership);
-        this.busy = new BusyTables(connection, tables.schema(), tries, progress);
+        this.template = SqlTemplate.of(tables).with(ownership);
+        this.lock = new MigrationLock(connection, tables.schema(), maxAttempts, progress);
     }
 
     MigrationReport migrate(Grants grants) throws SQLException {
@@ -47,25 +47,25 @@ final class Migrator {
             throw new IllegalStateException(
                     "a migration manages its own transactions; pass a connection in autocommit mode");
         }
-        Prerequisites.require(connection, tables, scope, ownership.slot());
-        busy.alone(() -> steps(grants));
-        return new MigrationReport(done, Prerequisites.notes(connection, tables));
+        MigrationPrerequisites.require(connection, tables, scope, ownership.slot());
+        lock.runExclusively(() -> runSteps(grants));
+        return new MigrationReport(changes, MigrationPrerequisites.warnings(connection, tables));
     }
 
     /** Checks the existing objects, creates the schema and its version table if needed, and returns the files to apply. */
     private List<Migration> prepare() throws SQLException {
-        Shape actual = Shape.read(connection, tables);
-        if (!Jdbc.exists(connection, "SELECT FROM pg_catalog.pg_namespace WHERE nspname = ?", tables.schema())) {
-            Jdbc.run(connection, template.fill("CREATE SCHEMA ${schema}"));
-            done.add("created schema " + tables.schema());
+        SchemaShape actual = SchemaShape.read(connection, tables);
+        if (!SchemaJdbc.exists(connection, "SELECT FROM pg_catalog.pg_namespace WHERE nspname = ?", tables.schema())) {
+            SchemaJdbc.run(connection, template.fill("CREATE SCHEMA ${schema}"));
+            changes.add("created schema " + tables.schema());
         }
         if (actual.relations().contains("schema_version")) {
-            Shape expected = Shape.expected(scope).only(List.of("schema_version"));
-            refuse(
-                    ShapeComparison.of(tables, expected, actual),
+            SchemaShape expected = SchemaShape.expected(scope).restrictTo(List.of("schema_version"));
+            requireNoDifferences(
+                    SchemaComparison.compare(tables, expected, actual),
                     "a schema_version table exists that Tailrace did not create");
         } else {
-            Jdbc.run(connection, template.fillResource("schema_version.sql"));
+            SchemaJdbc.run(connection, template.fillResource("schema_version.sql"));
         }
         MigrationHistory history = MigrationHistory.read(connection, template);
         List<Migration> missing =
@@ -79,34 +79,34 @@ final class Migrator {
     }
 
     /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
-    private void steps(Grants grants) throws SQLException {
+    private void runSteps(Grants grants) throws SQLException {
         List<Migration> missing = new ArrayList<>();
-        busy.waiting("reading the schema's version", () -> missing.addAll(prepare()));
+        lock.runWithTimeout("reading the schema's version", () -> missing.addAll(prepare()));
         for (Migration migration : missing) {
-            busy.change(migration.label(), () -> apply(migration));
+            lock.runWithRetries(migration.label(), () -> apply(migration));
         }
-        refuse(
-                ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)),
+        requireNoDifferences(
+                SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)),
                 "the tables do not match this release");
         if (scope == Scope.ALL) {
-            replicaIdentity();
-            busy.waiting("creating the publication", this::publication);
-            busy.waiting("creating the slot", this::slotAndSource);
+            setReplicaIdentity();
+            lock.runWithTimeout("creating the publication", this::ensurePublication);
+            lock.runWithTimeout("creating the slot", this::ensureSlotAndSource);
         }
         for (Map.Entry<String, String> granted : grants.sql(template, scope).entrySet()) {
-            busy.waiting("granting", () -> grant(granted.getKey(), granted.getValue()));
+            lock.runWithTimeout("granting", () -> grant(granted.getKey(), granted.getValue()));
         }
     }
 
     /** CREATE OR REPLACE would overwrite an application's function in a shared schema. */
-    private void refuseForeignFunctions(MigrationHistory history, Shape actual) {
+    private void refuseForeignFunctions(MigrationHistory history, SchemaShape actual) {
         if (history.has(scope)) {
             return;
         }
         List<String> foreign = new ArrayList<>(actual.functions());
-        foreign.retainAll(Shape.expected(scope).functions());
+        foreign.retainAll(SchemaShape.expected(scope).functions());
         if (history.has(Scope.INBOX)) {
-            foreign.removeAll(Shape.expected(Scope.INBOX).functions());
+            foreign.removeAll(SchemaShape.expected(Scope.INBOX).functions());
         }
         if (!foreign.isEmpty()) {
             throw new StartRefused(
@@ -116,7 +116,7 @@ final class Migrator {
     }
 
     /** Rejects existing tables that a missing file would create. CREATE IF NOT EXISTS would hide a different definition. */
-    private void refuseForeignTables(List<Migration> missing, Shape actual) {
+    private void refuseForeignTables(List<Migration> missing, SchemaShape actual) {
         List<String> foreign = missing.stream()
                 .flatMap(migration -> migration.tables().stream())
                 .filter(actual.relations()::contains)
@@ -125,48 +125,48 @@ final class Migrator {
             return;
         }
         List<Difference> differences =
-                ShapeComparison.of(tables, Shape.expected(Scope.ALL).only(foreign), actual);
-        String head =
+                SchemaComparison.compare(tables, SchemaShape.expected(Scope.ALL).restrictTo(foreign), actual);
+        String summary =
                 "schema %s contains a table that Tailrace did not create (%s): rename it, or configure another schema or table name"
                         .formatted(tables.schema(), String.join(", ", foreign));
         throw new StartRefused(
-                Stream.concat(Stream.of(head), differences.stream().map(Difference::toString))
+                Stream.concat(Stream.of(summary), differences.stream().map(Difference::toString))
                         .toList());
     }
 
     private void refuseOtherOwner() throws SQLException {
-        List<String> contradictions = Source.read(connection, tables)
-                .map(source -> source.contradictions(ownership))
+        List<String> mismatches = Source.read(connection, tables)
+                .map(source -> source.mismatches(ownership))
                 .orElse(List.of());
-        if (!contradictions.isEmpty()) {
+        if (!mismatches.isEmpty()) {
             throw new StartRefused(
                     ("these tables belong to %s. A second engine on them would publish every row twice. Fix: configure the "
                                     + "owner's namespace, slot and publication, or use other tables")
-                            .formatted(String.join("; ", contradictions)));
+                            .formatted(String.join("; ", mismatches)));
         }
     }
 
     private void apply(Migration migration) throws SQLException {
         if (MigrationHistory.read(connection, template).needs(migration)) {
-            Jdbc.run(connection, migration.sql(template));
-            done.add("applied " + migration.label());
+            SchemaJdbc.run(connection, migration.sql(template));
+            changes.add("applied " + migration.label());
         }
     }
 
     /** Covers partitions added since the last run. An event trigger would require a superuser. */
-    private void replicaIdentity() throws SQLException {
-        busy.change(
+    private void setReplicaIdentity() throws SQLException {
+        lock.runWithRetries(
                 "setting the replica identity",
-                () -> done.addAll(Jdbc.list(
+                () -> changes.addAll(SchemaJdbc.list(
                         connection,
                         template.fill("SELECT ${schema}.set_replica_identity()"),
                         row -> "set REPLICA IDENTITY FULL on " + row.getString(1))));
     }
 
-    private void publication() throws SQLException {
+    private void ensurePublication() throws SQLException {
         if (PublicationCheck.exists(connection, ownership.publication())) {
-            refuse(
-                    PublicationCheck.of(connection, tables, ownership.publication()),
+            requireNoDifferences(
+                    PublicationCheck.differences(connection, tables, ownership.publication()),
                     "the publication does not match this release; rows committed since it was altered may not have been published");
         } else if (Source.read(connection, tables).isPresent()) {
             throw new StartRefused(
@@ -179,13 +179,13 @@ final class Migrator {
                                             .replaceAll("\\s+", " ")
                                             .strip()));
         } else {
-            Jdbc.run(connection, template.fillResource("publication.sql"));
-            done.add("created publication " + ownership.publication());
+            SchemaJdbc.run(connection, template.fillResource("publication.sql"));
+            changes.add("created publication " + ownership.publication());
         }
     }
 
-    private void slotAndSource() throws SQLException {
-        Optional<Slot> slot = Slot.read(connection, ownership.slot());
+    private void ensureSlotAndSource() throws SQLException {
+        Optional<ExistingSlot> slot = ExistingSlot.read(connection, ownership.slot());
         Optional<Source> source = Source.read(connection, tables);
         if (source.isPresent()) {
             if (slot.isEmpty()) {
@@ -200,7 +200,7 @@ final class Migrator {
         // Grants follow the source row, so the tables should be empty. A new slot would miss existing rows.
         String uncaptured = "SELECT FROM %s UNION ALL SELECT FROM %s LIMIT 1"
                 .formatted(tables.qualified(tables.outbox()), tables.qualified(tables.internalCommand()));
-        if (Jdbc.exists(connection, uncaptured)) {
+        if (SchemaJdbc.exists(connection, uncaptured)) {
             throw new StartRefused(
                     ("%s or %s contains rows written before the slot existed, which cannot be captured. Fix: move them to "
                                     + "another table, migrate, and insert them again")
@@ -208,27 +208,27 @@ final class Migrator {
         }
         if (slot.isPresent()) {
             slot.get().requireUsable(connection);
-            done.add("adopted slot " + ownership.slot() + " of an interrupted migration");
+            changes.add("adopted slot " + ownership.slot() + " of an interrupted migration");
         } else {
-            Jdbc.run(connection, template.fillResource("slot.sql"));
-            done.add("created slot " + ownership.slot());
+            SchemaJdbc.run(connection, template.fillResource("slot.sql"));
+            changes.add("created slot " + ownership.slot());
         }
-        Jdbc.run(connection, template.fillResource("source.sql"));
-        done.add("wrote the owner: namespace %s, slot %s, publication %s"
+        SchemaJdbc.run(connection, template.fillResource("source.sql"));
+        changes.add("wrote the owner: namespace %s, slot %s, publication %s"
                 .formatted(ownership.namespace(), ownership.slot(), ownership.publication()));
     }
 
     private void grant(String role, String sql) throws SQLException {
-        String before = acls();
-        Jdbc.run(connection, sql);
-        if (!before.equals(acls())) {
-            done.add((scope == Scope.ALL ? "granted INSERT and EXECUTE to " : "granted EXECUTE to ") + role);
+        String before = readAcls();
+        SchemaJdbc.run(connection, sql);
+        if (!before.equals(readAcls())) {
+            changes.add((scope == Scope.ALL ? "granted INSERT and EXECUTE to " : "granted EXECUTE to ") + role);
         }
     }
 
     /** Concatenates all privileges in the schema, to detect whether a grant changed any. */
-    private String acls() throws SQLException {
-        return Jdbc.first(connection, """
+    private String readAcls() throws SQLException {
+        return SchemaJdbc.first(connection, """
                         SELECT concat(n.nspacl,
                             (SELECT string_agg(concat(c.relname, c.relacl), '' ORDER BY c.oid) FROM pg_catalog.pg_class c WHERE c.relnamespace = n.oid),
                             (SELECT string_agg(concat(a.attname, a.attacl), '' ORDER BY a.attrelid, a.attnum) FROM pg_catalog.pg_attribute a
@@ -238,10 +238,10 @@ final class Migrator {
                 .orElse("");
     }
 
-    private static void refuse(List<Difference> differences, String head) {
+    private static void requireNoDifferences(List<Difference> differences, String summary) {
         if (!differences.isEmpty()) {
             throw new StartRefused(
-                    Stream.concat(Stream.of(head + ":"), differences.stream().map(Difference::toString))
+                    Stream.concat(Stream.of(summary + ":"), differences.stream().map(Difference::toString))
                             .toList());
         }
     }

@@ -8,10 +8,10 @@ import java.sql.SQLException;
 /** Converts the outbox to a partitioned table, so that old rows can be removed by dropping partitions. */
 final class PartitionedOutbox {
 
-    private static final int MOST_BYTES = 63;
+    private static final int MAX_IDENTIFIER_BYTES = 63;
 
     /** Low, because each attempt scans the whole table. */
-    private static final int TRIES = 2;
+    private static final int MAX_ATTEMPTS = 2;
 
     private PartitionedOutbox() {}
 
@@ -19,29 +19,32 @@ final class PartitionedOutbox {
         return template(tables, ownership).fillResource("partition_outbox.sql");
     }
 
-    static Template template(TableNames tables, Ownership ownership) {
-        return withPartition(withPartition(Template.of(tables).with(ownership), tables, "default"), tables, "first");
+    static SqlTemplate template(TableNames tables, Ownership ownership) {
+        return withPartition(withPartition(SqlTemplate.of(tables).with(ownership), tables, "default"), tables, "first");
     }
 
     /** @return false if the outbox is already partitioned */
-    static boolean make(Connection connection, TableNames tables, Ownership ownership) throws SQLException {
-        boolean isPlain = Jdbc.exists(
+    static boolean convert(Connection connection, TableNames tables, Ownership ownership) throws SQLException {
+        boolean unpartitioned = SchemaJdbc.exists(
                 connection,
                 "SELECT FROM pg_catalog.pg_class WHERE oid = ?::regclass AND relkind = 'r'",
                 tables.qualified(tables.outbox()));
-        if (isPlain) {
-            new BusyTables(connection, tables.schema(), TRIES, line -> {})
-                    .change("partitioning the outbox", () -> Jdbc.run(connection, sql(tables, ownership)));
+        if (unpartitioned) {
+            new MigrationLock(connection, tables.schema(), MAX_ATTEMPTS, line -> {})
+                    .runWithRetries(
+                            "partitioning the outbox", () -> SchemaJdbc.run(connection, sql(tables, ownership)));
         }
-        return isPlain;
+        return unpartitioned;
     }
 
-    private static Template withPartition(Template template, TableNames tables, String which) {
-        String ofOutbox = tables.outbox() + "_" + which;
-        String name = ofOutbox.getBytes(StandardCharsets.UTF_8).length <= MOST_BYTES ? ofOutbox : "outbox_" + which;
+    private static SqlTemplate withPartition(SqlTemplate template, TableNames tables, String suffix) {
+        String preferredName = tables.outbox() + "_" + suffix;
+        String name = preferredName.getBytes(StandardCharsets.UTF_8).length <= MAX_IDENTIFIER_BYTES
+                ? preferredName
+                : "outbox_" + suffix;
         String qualified = tables.qualified(name);
-        return template.with("outbox_" + which + "_name", TableNames.quoted(name))
-                .with("outbox_" + which, qualified)
-                .with("outbox_" + which + "_text", Template.literal(qualified));
+        return template.with("outbox_" + suffix + "_name", TableNames.quoted(name))
+                .with("outbox_" + suffix, qualified)
+                .with("outbox_" + suffix + "_text", SqlTemplate.literal(qualified));
     }
 }

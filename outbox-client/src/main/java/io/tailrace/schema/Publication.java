@@ -63,23 +63,28 @@ public record Publication(String id, Set<String> options, List<Table> tables, St
 
     /** Reads catalogs only; empty if there is no publication of that name. */
     public static Optional<Publication> read(Connection connection, String name) throws SQLException {
-        return Jdbc.first(
+        return SchemaJdbc.first(
                 connection,
                 OPTIONS,
                 row -> new Publication(
                         row.getString(1),
-                        Set.copyOf(texts(row, 2)),
-                        Jdbc.list(connection, TABLES, Publication::table, row.getString(1)),
+                        Set.copyOf(readStrings(row, 2)),
+                        SchemaJdbc.list(connection, TABLES, Publication::readTable, row.getString(1)),
                         row.getString(3)),
                 name);
     }
 
-    private static Table table(ResultSet row) throws SQLException {
+    private static Table readTable(ResultSet row) throws SQLException {
         return new Table(
-                row.getString(1), row.getString(2), texts(row, 3), row.getBoolean(4), row.getString(5), texts(row, 6));
+                row.getString(1),
+                row.getString(2),
+                readStrings(row, 3),
+                row.getBoolean(4),
+                row.getString(5),
+                readStrings(row, 6));
     }
 
-    private static List<String> texts(ResultSet row, int column) throws SQLException {
+    private static List<String> readStrings(ResultSet row, int column) throws SQLException {
         return List.of((String[]) row.getArray(column).getArray());
     }
 }

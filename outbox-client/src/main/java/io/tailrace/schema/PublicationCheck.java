@@ -45,9 +45,9 @@ public final class PublicationCheck {
         return Publication.read(connection, name).isPresent();
     }
 
-    static List<Difference> of(Connection connection, TableNames tables, String name) throws SQLException {
-        Optional<Publication> found = Publication.read(connection, name);
-        if (found.isEmpty()) {
+    static List<Difference> differences(Connection connection, TableNames tables, String name) throws SQLException {
+        Optional<Publication> publication = Publication.read(connection, name);
+        if (publication.isEmpty()) {
             return List.of(
                     new Difference(
                             "publication " + TableNames.quoted(name),
@@ -56,18 +56,18 @@ public final class PublicationCheck {
                             ABSENT,
                             "rows committed meanwhile are not published; run tailrace db migrate, which creates it or prints the steps"));
         }
-        return findings(found.get(), tables, name).stream()
+        return findings(publication.get(), tables, name).stream()
                 .map(Finding::difference)
                 .toList();
     }
 
     /** Empty if the publication is as the migration creates it. */
-    public static List<Finding> findings(Publication found, TableNames tables, String name) {
+    public static List<Finding> findings(Publication publication, TableNames tables, String name) {
         PublicationCheck check = new PublicationCheck(tables, name);
-        check.options(found.options());
-        check.table(found, tables.outbox(), CapturedColumns.OUTBOX);
-        check.table(found, tables.internalCommand(), CapturedColumns.COMMAND);
-        found.tables().stream().filter(table -> !table.isCaptured(tables)).forEach(check::foreignTable);
+        check.checkOptions(publication.options());
+        check.checkTable(publication, tables.outbox(), CapturedColumns.OUTBOX);
+        check.checkTable(publication, tables.internalCommand(), CapturedColumns.COMMAND);
+        publication.tables().stream().filter(table -> !table.isCaptured(tables)).forEach(check::reportForeignTable);
         return check.findings;
     }
 
@@ -81,23 +81,23 @@ public final class PublicationCheck {
                         String.join(", ", CapturedColumns.COMMAND));
     }
 
-    private void options(Set<String> on) {
+    private void checkOptions(Set<String> enabled) {
         String onlyInsert = alter("SET (publish = 'insert')");
-        if (!on.contains("insert")) {
+        if (!enabled.contains("insert")) {
             add(Effect.SKIPS_ROWS, "does not publish INSERT", "insert", "true", "false", onlyInsert);
         }
         for (String option : List.of("update", "delete", "truncate")) {
-            if (on.contains(option)) {
+            if (enabled.contains(option)) {
                 add(Effect.WRONG_CONTENT, "publishes more than INSERT", option, "false", "true", onlyInsert);
             }
         }
         String viaRoot = "publish_via_partition_root";
-        if (!on.contains(viaRoot)) {
+        if (!enabled.contains(viaRoot)) {
             String fix = alter("SET (" + viaRoot + " = true)");
             add(Effect.SKIPS_ROWS, "does not publish partitions as their root table", viaRoot, "true", "false", fix);
         }
         for (String option : List.of("FOR ALL TABLES", "FOR TABLES IN SCHEMA")) {
-            if (on.contains(option)) {
+            if (enabled.contains(option)) {
                 String fix = "DROP PUBLICATION " + quotedName
                         + " while nothing is written, then tailrace db migrate, which creates it or prints the steps";
                 add(Effect.WRONG_CONTENT, "is " + option, option, "false", "true", fix);
@@ -105,11 +105,11 @@ public final class PublicationCheck {
         }
     }
 
-    private void table(Publication found, String name, List<String> wanted) {
+    private void checkTable(Publication publication, String name, List<String> expectedColumns) {
         String table = tables.qualified(name);
         String of = " of table " + table;
         String fix = alter("SET TABLE " + tableList(tables));
-        Optional<Publication.Table> entry = found.tables().stream()
+        Optional<Publication.Table> entry = publication.tables().stream()
                 .filter(each -> each.isCaptured(tables) && each.name().equals(name))
                 .findAny();
         if (entry.isEmpty()) {
@@ -122,10 +122,10 @@ public final class PublicationCheck {
         List<String> columns = entry.get().columns();
         String waste = "publishes columns that are not captured";
         if (columns.isEmpty()) {
-            add(Effect.WASTE, waste, "column list" + of, String.join(", ", wanted), "all columns", fix);
+            add(Effect.WASTE, waste, "column list" + of, String.join(", ", expectedColumns), "all columns", fix);
             return;
         }
-        List<String> missing = wanted.stream()
+        List<String> missing = expectedColumns.stream()
                 .filter(column -> !columns.contains(column))
                 .sorted()
                 .toList();
@@ -134,11 +134,11 @@ public final class PublicationCheck {
         missing.forEach(
                 column -> add(Effect.WRONG_CONTENT, incomplete, "column " + column + of, PUBLISHED, ABSENT, fix));
         columns.stream()
-                .filter(column -> !wanted.contains(column))
+                .filter(column -> !expectedColumns.contains(column))
                 .forEach(column -> add(Effect.WASTE, waste, "column " + column + of, ABSENT, PUBLISHED, fix));
     }
 
-    private void foreignTable(Publication.Table table) {
+    private void reportForeignTable(Publication.Table table) {
         String name = TableNames.quoted(table.schema()) + "." + TableNames.quoted(table.name());
         String problem = "also publishes %s.%s, which is not a captured table".formatted(table.schema(), table.name());
         add(Effect.WRONG_CONTENT, problem, "table " + name, ABSENT, PUBLISHED, alter("DROP TABLE " + name));

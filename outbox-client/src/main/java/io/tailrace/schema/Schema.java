@@ -33,7 +33,7 @@ public final class Schema {
 
     /** Like {@link #script(TableNames, Scope, Ownership, List)}, and also accepts roles without inbox access. */
     public static String script(TableNames tables, Scope scope, Ownership ownership, Grants grants) {
-        return Script.of(tables, scope, ownership, grants);
+        return InstallScript.generate(tables, scope, ownership, grants);
     }
 
     /** Like {@link #migrate(Connection, TableNames, Scope, Ownership, List)}, without grants. */
@@ -86,7 +86,7 @@ public final class Schema {
             Grants grants,
             Consumer<String> progress)
             throws SQLException {
-        return new Migrator(connection, tables, scope, ownership, BusyTables.TRIES, progress).migrate(grants);
+        return new Migrator(connection, tables, scope, ownership, MigrationLock.MAX_ATTEMPTS, progress).migrate(grants);
     }
 
     /**
@@ -98,12 +98,12 @@ public final class Schema {
      */
     public static boolean partitionOutbox(Connection connection, TableNames tables, Ownership ownership)
             throws SQLException {
-        return PartitionedOutbox.make(connection, tables, ownership);
+        return PartitionedOutbox.convert(connection, tables, ownership);
     }
 
     /** Stores the raw topics' record size limit for {@code emit}, unless an engine has already started and stored it. */
     public static void presetRecordLimit(Connection connection, TableNames tables, int bytes) throws SQLException {
-        Jdbc.run(connection, recordLimitScript(tables, bytes));
+        SchemaJdbc.run(connection, recordLimitScript(tables, bytes));
     }
 
     /** Returns the SQL of {@link #presetRecordLimit}, to run after {@link #script}. */
@@ -114,7 +114,7 @@ public final class Schema {
 
     /** Returns the SQL of {@link #partitionOutbox}, to run after {@link #script}. */
     public static String partitionScript(TableNames tables, Ownership ownership) {
-        return Script.transaction(PartitionedOutbox.sql(tables, ownership));
+        return InstallScript.wrapInTransaction(PartitionedOutbox.sql(tables, ownership));
     }
 
     /** As {@link #differences(Connection, TableNames, Scope)} for {@link Scope#ALL}. */
@@ -130,17 +130,17 @@ public final class Schema {
      */
     public static List<Difference> differences(Connection connection, TableNames tables, Scope scope)
             throws SQLException {
-        List<Difference> found =
-                new ArrayList<>(ShapeComparison.of(tables, Shape.expected(scope), Shape.read(connection, tables)));
-        boolean hasSource = found.stream().noneMatch(d -> d.where().equals(tables.qualified(TableNames.SOURCE)));
+        List<Difference> differences = new ArrayList<>(
+                SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)));
+        boolean hasSource = differences.stream().noneMatch(d -> d.where().equals(tables.qualified(TableNames.SOURCE)));
         String publication = "";
         if (scope == Scope.ALL && hasSource) {
             Optional<Source> source = Source.read(connection, tables);
             if (source.isPresent()) {
                 publication = source.get().ownership().publication();
-                found.addAll(PublicationCheck.of(connection, tables, publication));
+                differences.addAll(PublicationCheck.differences(connection, tables, publication));
             } else {
-                found.add(new Difference(
+                differences.add(new Difference(
                         tables.qualified(TableNames.SOURCE),
                         "the row that names the owner",
                         "present",
@@ -148,8 +148,8 @@ public final class Schema {
                         "run tailrace db migrate"));
             }
         }
-        found.addAll(ForeignPublications.of(connection, tables, publication));
-        return List.copyOf(found);
+        differences.addAll(ForeignPublications.findConflicts(connection, tables, publication));
+        return List.copyOf(differences);
     }
 
     /** Returns warnings about the replication slot, each with its fix. Read-only. */
@@ -157,7 +157,7 @@ public final class Schema {
         Optional<Source> source = Source.read(connection, tables);
         return source.isEmpty()
                 ? List.of()
-                : Slot.notices(connection, source.get().ownership().slot());
+                : ExistingSlot.notices(connection, source.get().ownership().slot());
     }
 
     /**
@@ -165,7 +165,7 @@ public final class Schema {
      * publish events and change commands as any user. Read-only.
      */
     public static Optional<String> messageNotice(Connection connection, TableNames tables) throws SQLException {
-        return MessageRights.notice(connection, tables);
+        return EmitPrivilegeCheck.notice(connection, tables);
     }
 
     /** Reads the source row; empty until a migration has written it. The {@code source} table must exist. */

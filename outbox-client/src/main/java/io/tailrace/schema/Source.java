@@ -16,7 +16,7 @@ import java.util.Optional;
 public record Source(Ownership ownership, String slotCreatedLsn, boolean started) {
 
     static Optional<Source> read(Connection connection, TableNames tables) throws SQLException {
-        return Jdbc.first(
+        return SchemaJdbc.first(
                 connection,
                 "SELECT namespace, slot, publication, slot_created_lsn::text, started_at IS NOT NULL FROM "
                         + tables.qualified(TableNames.SOURCE),
@@ -27,17 +27,17 @@ public record Source(Ownership ownership, String slotCreatedLsn, boolean started
     }
 
     /** Describes each recorded name that differs from the given one; empty if all match. */
-    public List<String> contradictions(Ownership other) {
-        List<String> found = new ArrayList<>();
-        contradiction(found, "namespace", ownership.namespace(), other.namespace());
-        contradiction(found, "slot", ownership.slot(), other.slot());
-        contradiction(found, "publication", ownership.publication(), other.publication());
-        return found;
+    public List<String> mismatches(Ownership other) {
+        List<String> mismatches = new ArrayList<>();
+        addIfDifferent(mismatches, "namespace", ownership.namespace(), other.namespace());
+        addIfDifferent(mismatches, "slot", ownership.slot(), other.slot());
+        addIfDifferent(mismatches, "publication", ownership.publication(), other.publication());
+        return mismatches;
     }
 
-    private static void contradiction(List<String> found, String what, String owner, String other) {
-        if (!owner.equals(other)) {
-            found.add("%s %s, not %s".formatted(what, owner, other));
+    private static void addIfDifferent(List<String> mismatches, String field, String recorded, String other) {
+        if (!recorded.equals(other)) {
+            mismatches.add("%s %s, not %s".formatted(field, recorded, other));
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.tailrace.client;
 
-import static io.tailrace.client.Database.begin;
-import static io.tailrace.client.Database.lent;
-import static io.tailrace.client.Database.rows;
-import static io.tailrace.client.Database.value;
+import static io.tailrace.client.ClientTestDatabase.begin;
+import static io.tailrace.client.ClientTestDatabase.guarded;
+import static io.tailrace.client.ClientTestDatabase.rows;
+import static io.tailrace.client.ClientTestDatabase.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,31 +32,31 @@ class CommandsTest {
     @ParameterizedTest
     @CsvSource({"UTC,Pacific/Kiritimati", "Asia/Kathmandu,UTC", "America/St_Johns,Europe/Berlin"})
     void runAtIsIndependentOfTimeZones(String session, String jvm, Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         TimeZone before = TimeZone.getDefault();
         TimeZone.setDefault(TimeZone.getTimeZone(jvm));
         try (Connection connection = begin(stack)) {
             rows(connection, "SELECT set_config('TimeZone', '" + session + "', false)");
-            schedule(connection, "2026-10-25T00:30:00Z", "1792888200000000");
-            schedule(connection, "2026-10-25T01:30:00Z", "1792891800000000");
-            schedule(connection, "+10000-01-01T00:00:00Z", "253402300800000000");
-            schedule(connection, "+294276-12-31T00:00:00Z", "9224317929600000000");
-            schedule(connection, "1969-12-31T23:59:59.999999Z", "-1");
+            assertStoredRunAt(connection, "2026-10-25T00:30:00Z", "1792888200000000");
+            assertStoredRunAt(connection, "2026-10-25T01:30:00Z", "1792891800000000");
+            assertStoredRunAt(connection, "+10000-01-01T00:00:00Z", "253402300800000000");
+            assertStoredRunAt(connection, "+294276-12-31T00:00:00Z", "9224317929600000000");
+            assertStoredRunAt(connection, "1969-12-31T23:59:59.999999Z", "-1");
             // Fractions of a microsecond are rounded up, so that the command never runs early.
-            schedule(connection, "2026-01-01T00:00:00.000000001Z", "1767225600000001");
-            schedule(connection, Instant.MAX, "Infinity");
-            schedule(connection, Instant.MIN, "-Infinity");
+            assertStoredRunAt(connection, "2026-01-01T00:00:00.000000001Z", "1767225600000001");
+            assertStoredRunAt(connection, Instant.MAX, "Infinity");
+            assertStoredRunAt(connection, Instant.MIN, "-Infinity");
             connection.rollback();
         } finally {
             TimeZone.setDefault(before);
         }
     }
 
-    private static void schedule(Connection connection, String runAt, String micros) throws Exception {
-        schedule(connection, Instant.parse(runAt), micros);
+    private static void assertStoredRunAt(Connection connection, String runAt, String micros) throws Exception {
+        assertStoredRunAt(connection, Instant.parse(runAt), micros);
     }
 
-    private static void schedule(Connection connection, Instant runAt, String micros) throws Exception {
+    private static void assertStoredRunAt(Connection connection, Instant runAt, String micros) throws Exception {
         UUID id = COMMANDS.schedule(connection, Command.of("mail"), runAt);
         UUID other = COMMANDS.schedule(connection, Command.of("mail").dedup(micros, OnDuplicate.REJECT));
         assertThat(COMMANDS.reschedule(connection, other, runAt)).isEqualTo(CommandChange.OK);
@@ -70,7 +70,7 @@ class CommandsTest {
 
     @Test
     void delayUsesDatabaseClock(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection connection = begin(stack)) {
             COMMANDS.schedule(connection, Command.of("now"));
             COMMANDS.schedule(
@@ -88,7 +88,7 @@ class CommandsTest {
 
     @Test
     void rollbackUndoesSchedulingAndChanges(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         String all = "SELECT id, status, turn, run_at > now() FROM tailrace.internal_command ORDER BY id";
         try (Connection connection = begin(stack)) {
             UUID before = COMMANDS.schedule(connection, dedup(OnDuplicate.REJECT), Duration.ofHours(1));
@@ -110,7 +110,7 @@ class CommandsTest {
     @ParameterizedTest
     @EnumSource
     void autocommitRequiresStandingAlone(OnDuplicate mode, Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
             Command plain = Command.of("mail");
             for (Command command : List.of(plain, plain.dedup("welcome:7", mode))) {
@@ -139,24 +139,24 @@ class CommandsTest {
 
     @Test
     void allowsOnePendingCommandPerDedupKey(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection connection = begin(stack)) {
-            Connection lent = lent(connection);
-            UUID first = COMMANDS.schedule(lent, dedup(OnDuplicate.REJECT));
-            assertThat(COMMANDS.schedule(lent, dedup(OnDuplicate.IGNORE))).isEqualTo(first);
-            assertThatThrownBy(() -> COMMANDS.schedule(lent, dedup(OnDuplicate.REJECT)))
+            Connection guarded = guarded(connection);
+            UUID first = COMMANDS.schedule(guarded, dedup(OnDuplicate.REJECT));
+            assertThat(COMMANDS.schedule(guarded, dedup(OnDuplicate.IGNORE))).isEqualTo(first);
+            assertThatThrownBy(() -> COMMANDS.schedule(guarded, dedup(OnDuplicate.REJECT)))
                     .isInstanceOfSatisfying(DuplicateCommandException.class, duplicate -> {
                         assertThat(duplicate.pending()).isEqualTo(first);
                         assertThat(duplicate.running()).isFalse();
                     });
             UUID second = COMMANDS.schedule(
-                    lent, dedup(OnDuplicate.REPLACE).json("2"), Instant.parse("2030-01-01T00:00:00Z"));
+                    guarded, dedup(OnDuplicate.REPLACE).json("2"), Instant.parse("2030-01-01T00:00:00Z"));
             assertThat(rows(
                             connection,
                             "SELECT id, status, payload, run_at > now() FROM tailrace.internal_command ORDER BY id"))
                     .containsExactly(first + "|CANCELLED|null|f", second + "|PENDING|2|t");
-            assertThat(COMMANDS.cancel(lent, second)).isEqualTo(CommandChange.OK);
-            assertThat(COMMANDS.schedule(lent, dedup(OnDuplicate.REJECT))).isNotIn(first, second);
+            assertThat(COMMANDS.cancel(guarded, second)).isEqualTo(CommandChange.OK);
+            assertThat(COMMANDS.schedule(guarded, dedup(OnDuplicate.REJECT))).isNotIn(first, second);
             connection.rollback();
         }
     }
@@ -164,7 +164,7 @@ class CommandsTest {
     @ParameterizedTest
     @EnumSource
     void concurrentDuplicatesLeaveOnePendingCommand(OnDuplicate mode, Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection one = begin(stack);
                 Connection two = begin(stack)) {
             UUID first = COMMANDS.schedule(one, dedup(mode));
@@ -197,7 +197,7 @@ class CommandsTest {
 
     @Test
     void runningCommandCannotBeChanged(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         UUID id;
         try (Connection connection = begin(stack)) {
             id = COMMANDS.schedule(connection, dedup(OnDuplicate.REJECT));
@@ -230,32 +230,33 @@ class CommandsTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "REPLACE")
     void claimWaitsUntilDuplicateSchedulerCommits(OnDuplicate mode, Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection one = begin(stack);
                 Connection two = begin(stack);
                 Connection worker = begin(stack)) {
             UUID id = COMMANDS.schedule(one, dedup(OnDuplicate.REJECT));
             one.commit();
-            assertThat(pendingAfter(one, mode)).isEqualTo(id);
-            assertThat(pendingAfter(two, mode))
+            assertThat(scheduleDuplicate(one, mode)).isEqualTo(id);
+            assertThat(scheduleDuplicate(two, mode))
                     .as("callers do not wait for each other")
                     .isEqualTo(id);
             two.commit();
             assertThat(claim(worker, id)).isEqualTo("BUSY");
 
             CompletableFuture<String> verdict = CompletableFuture.supplyAsync(() -> {
-                String said = "BUSY";
-                while (said.equals("BUSY")) {
-                    said = claim(worker, id);
+                String result = "BUSY";
+                while (result.equals("BUSY")) {
+                    result = claim(worker, id);
                 }
-                return said;
+                return result;
             });
             // New callers queue behind the waiting worker, so they cannot starve it.
-            String joins = "SELECT pg_try_advisory_xact_lock_shared(tailrace.lock_key('commands', '" + id + "'))";
+            String trySharedLock =
+                    "SELECT pg_try_advisory_xact_lock_shared(tailrace.lock_key('commands', '" + id + "'))";
             Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> {
-                String joined = rows(two, joins).get(0);
+                String acquired = rows(two, trySharedLock).get(0);
                 two.rollback();
-                return joined.equals("f");
+                return acquired.equals("f");
             });
             one.commit();
             assertThat(verdict.get(10, TimeUnit.SECONDS)).isEqualTo("RUN");
@@ -278,7 +279,7 @@ class CommandsTest {
         }
     }
 
-    private static UUID pendingAfter(Connection connection, OnDuplicate mode) throws SQLException {
+    private static UUID scheduleDuplicate(Connection connection, OnDuplicate mode) throws SQLException {
         try {
             return COMMANDS.schedule(connection, dedup(mode));
         } catch (DuplicateCommandException duplicate) {
@@ -290,7 +291,7 @@ class CommandsTest {
     @ParameterizedTest
     @EnumSource
     void duplicateOfRunningCommandIsRejectedUnlessTheRunEndsSoon(OnDuplicate mode, Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection worker = begin(stack);
                 Connection other = begin(stack)) {
             UUID id = COMMANDS.schedule(worker, dedup(OnDuplicate.REJECT));
@@ -326,9 +327,9 @@ class CommandsTest {
         String role = stack.namespace() + "_web";
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN", "GRANT CONNECT ON DATABASE " + stack.database() + " TO " + role);
-        Database.migrate(stack, role);
+        ClientTestDatabase.migrate(stack, role);
         try (Connection owner = begin(stack);
-                Connection web = Database.connectAs(stack, role)) {
+                Connection web = ClientTestDatabase.connectAs(stack, role)) {
             UUID charge = COMMANDS.schedule(owner, dedup(OnDuplicate.REJECT));
             owner.commit();
             web.setAutoCommit(false);
@@ -352,7 +353,7 @@ class CommandsTest {
 
     @Test
     void runningCommandCanScheduleSuccessorButNotCancelItself(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection worker = begin(stack)) {
             UUID running = COMMANDS.schedule(worker, dedup(OnDuplicate.REJECT));
             worker.commit();

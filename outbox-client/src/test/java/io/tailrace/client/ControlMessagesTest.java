@@ -1,7 +1,7 @@
 package io.tailrace.client;
 
-import static io.tailrace.client.Database.begin;
-import static io.tailrace.client.Database.rows;
+import static io.tailrace.client.ClientTestDatabase.begin;
+import static io.tailrace.client.ClientTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.testkit.RealParts;
@@ -27,18 +27,18 @@ class ControlMessagesTest {
 
     @BeforeEach
     void migrate(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
     }
 
     @Test
     void emitsOnlyCommittedChangesInOrder(Stack stack) throws Exception {
         UUID id;
-        UUID undone;
+        UUID rolledBack;
         try (Connection connection = begin(stack)) {
             id = COMMANDS.schedule(connection, Command.of("mail").key("k\"1"), Instant.parse("2030-01-01T00:00:00Z"));
-            undone = COMMANDS.schedule(connection, Command.of("other"));
+            rolledBack = COMMANDS.schedule(connection, Command.of("other"));
             connection.commit();
-            COMMANDS.cancel(connection, undone);
+            COMMANDS.cancel(connection, rolledBack);
             connection.rollback();
             COMMANDS.reschedule(connection, id, Instant.parse("2030-01-01T00:00:00.0000001Z"));
             COMMANDS.schedule(connection, Command.of("last"));
@@ -46,14 +46,14 @@ class ControlMessagesTest {
             COMMANDS.cancel(connection, id);
             connection.commit();
         }
-        assertThat(heard(stack))
+        assertThat(slotChanges(stack))
                 .containsExactly(
                         "insert",
                         "insert",
-                        control("reschedule", id, 0, "null", "1893456000001"),
+                        controlMessage("reschedule", id, 0, "null", "1893456000001"),
                         "insert",
-                        control("reschedule", id, 0, "null", "9223372036854775807"),
-                        control("cancel", id, 0, "null", "9223372036854775807"));
+                        controlMessage("reschedule", id, 0, "null", "9223372036854775807"),
+                        controlMessage("cancel", id, 0, "null", "9223372036854775807"));
     }
 
     @Test
@@ -78,17 +78,18 @@ class ControlMessagesTest {
                     .containsExactly("7|t|null|null");
             connection.commit();
         }
-        List<String> heard = heard(stack);
-        assertThat(heard).hasSize(4);
-        assertThat(heard.get(1))
+        List<String> slotChanges = slotChanges(stack);
+        assertThat(slotChanges).hasSize(4);
+        assertThat(slotChanges.get(1))
                 .contains("\"run-now\"")
                 .contains("\"turn\" : 5")
                 .contains("\"place\" : 281474976710661");
-        assertThat(heard.get(2))
+        assertThat(slotChanges.get(2))
                 .as("the lane dispatches the command immediately")
-                .startsWith(control("reschedule", id, 6, "281474976710661", "").replace("}", ""))
+                .startsWith(controlMessage("reschedule", id, 6, "281474976710661", "")
+                        .replace("}", ""))
                 .doesNotContain("1924992000000");
-        assertThat(heard.get(3)).isEqualTo(control("reschedule", id, 7, "null", "1924992000000"));
+        assertThat(slotChanges.get(3)).isEqualTo(controlMessage("reschedule", id, 7, "null", "1924992000000"));
     }
 
     @Test
@@ -100,10 +101,10 @@ class ControlMessagesTest {
             rows(
                     connection,
                     "WITH stamped AS (UPDATE tailrace.internal_command SET status = 'DEAD', place = 7, turn = 5, attempts = 5, last_error = 'e', reason = 'rejected', announced_at = now(), completed_at = now() RETURNING id) SELECT FROM stamped");
-            UUID younger = COMMANDS.schedule(connection, Command.of("mail").dedup("d", OnDuplicate.REJECT));
+            UUID duplicate = COMMANDS.schedule(connection, Command.of("mail").dedup("d", OnDuplicate.REJECT));
             assertThat(rows(connection, "SELECT tailrace.requeue_command('" + id + "')"))
                     .containsExactly("DUPLICATE");
-            COMMANDS.cancel(connection, younger);
+            COMMANDS.cancel(connection, duplicate);
             assertThat(rows(
                             connection,
                             "SELECT tailrace.requeue_command('" + id + "'), tailrace.requeue_command('" + id + "')"))
@@ -116,7 +117,7 @@ class ControlMessagesTest {
             connection.commit();
         }
         // The requeue that hit a duplicate emits nothing. Only the cancel and the successful requeue do.
-        assertThat(heard(stack))
+        assertThat(slotChanges(stack))
                 .hasSize(4)
                 .last()
                 .asString()
@@ -150,25 +151,25 @@ class ControlMessagesTest {
                             "[1 ]|mail|k|{\"h\" : \"1\"}|d|2|2030-01-01 00:00:00+00|PENDING");
             connection.commit();
         }
-        assertThat(heard(stack)).hasSize(3).satisfies(heard -> {
-            assertThat(heard.get(1)).contains("\"cancel\"");
-            assertThat(heard.get(2)).isEqualTo("insert");
+        assertThat(slotChanges(stack)).hasSize(3).satisfies(slotChanges -> {
+            assertThat(slotChanges.get(1)).contains("\"cancel\"");
+            assertThat(slotChanges.get(2)).isEqualTo("insert");
         });
     }
 
-    private static String control(String act, UUID id, int turn, String place, String runAt) {
+    private static String controlMessage(String action, UUID id, int revision, String place, String runAt) {
         return "{\"schema\" : \"tailrace\", \"act\" : \"%s\", \"id\" : \"%s\", \"name\" : \"mail\", \"key\" : \"k\\\"1\", \"turn\" : %d, \"place\" : %s, \"runAt\" : %s}"
-                .formatted(act, id, turn, place, runAt);
+                .formatted(action, id, revision, place, runAt);
     }
 
     /** Returns the slot's inserts and control messages, without transaction and table metadata. */
-    private static List<String> heard(Stack stack) throws SQLException {
+    private static List<String> slotChanges(Stack stack) throws SQLException {
         String peek =
                 "SELECT data FROM pg_logical_slot_peek_binary_changes('%s', NULL, NULL, 'proto_version', '1', 'publication_names', '%s', 'messages', 'true')"
                         .formatted(
-                                Database.ownership(stack).slot(),
-                                Database.ownership(stack).publication());
-        List<String> heard = new ArrayList<>();
+                                ClientTestDatabase.ownership(stack).slot(),
+                                ClientTestDatabase.ownership(stack).publication());
+        List<String> slotChanges = new ArrayList<>();
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
                 ResultSet changes = statement.executeQuery(peek)) {
@@ -176,18 +177,18 @@ class ControlMessagesTest {
                 ByteBuffer data = ByteBuffer.wrap(changes.getBytes(1));
                 byte type = data.get();
                 if (type == 'I') {
-                    heard.add("insert");
+                    slotChanges.add("insert");
                 } else if (type == 'M') {
-                    heard.add(message(data));
+                    slotChanges.add(decodeMessage(data));
                 } else {
                     assertThat((char) type).isIn('B', 'C', 'R', 'Y');
                 }
             }
         }
-        return heard;
+        return slotChanges;
     }
 
-    private static String message(ByteBuffer data) {
+    private static String decodeMessage(ByteBuffer data) {
         assertThat(data.get()).as("flags: transactional").isEqualTo((byte) 1);
         data.getLong();
         StringBuilder prefix = new StringBuilder();

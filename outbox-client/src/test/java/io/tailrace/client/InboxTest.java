@@ -1,8 +1,8 @@
 package io.tailrace.client;
 
-import static io.tailrace.client.Database.begin;
-import static io.tailrace.client.Database.lent;
-import static io.tailrace.client.Database.rows;
+import static io.tailrace.client.ClientTestDatabase.begin;
+import static io.tailrace.client.ClientTestDatabase.guarded;
+import static io.tailrace.client.ClientTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,14 +30,14 @@ class InboxTest {
     @BeforeEach
     void migrate(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
-            Schema.migrate(connection, TableNames.DEFAULT, Scope.INBOX, Database.ownership(stack));
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.INBOX, ClientTestDatabase.ownership(stack));
         }
     }
 
     @Test
     void handlesEventOncePerSubscription(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
-            assertThat(once(lent(connection), "billing")).isEqualTo(InboxOutcome.RAN);
+            assertThat(once(guarded(connection), "billing")).isEqualTo(InboxOutcome.RAN);
             assertThat(once(connection, "billing")).isEqualTo(InboxOutcome.DUPLICATE);
             connection.commit();
             assertThat(once(connection, "billing")).isEqualTo(InboxOutcome.DUPLICATE);

@@ -1,8 +1,8 @@
 package io.tailrace.client;
 
-import static io.tailrace.client.Database.begin;
-import static io.tailrace.client.Database.lent;
-import static io.tailrace.client.Database.value;
+import static io.tailrace.client.ClientTestDatabase.begin;
+import static io.tailrace.client.ClientTestDatabase.guarded;
+import static io.tailrace.client.ClientTestDatabase.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,18 +32,18 @@ class OutboxMessagesTest {
 
     @Test
     void followsCallersTransactionAndInsertsNoRow(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         UUID kept;
         UUID last;
         try (Connection connection = begin(stack)) {
-            Connection lent = lent(connection);
-            kept = CLIENT.outbox().publish(lent, Event.of("shop.kept"));
+            Connection guarded = guarded(connection);
+            kept = CLIENT.outbox().publish(guarded, Event.of("shop.kept"));
             Savepoint savepoint = connection.setSavepoint();
-            CLIENT.outbox().publish(lent, Event.of("shop.undone"));
+            CLIENT.outbox().publish(guarded, Event.of("shop.undone"));
             connection.rollback(savepoint);
-            last = CLIENT.outbox().publish(lent, Event.of("shop.last"));
+            last = CLIENT.outbox().publish(guarded, Event.of("shop.last"));
             connection.commit();
-            CLIENT.outbox().publish(lent, Event.of("shop.undone"));
+            CLIENT.outbox().publish(guarded, Event.of("shop.undone"));
             connection.rollback();
         }
         try (Connection connection = stack.connect()) {
@@ -51,7 +51,7 @@ class OutboxMessagesTest {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("standingAlone()");
         }
-        assertThat(heard(stack))
+        assertThat(slotMessages(stack))
                 .containsExactly(
                         "v1 8,36,9,-,-,-,-,-,-,-,-,-,-,-,-;tailrace" + kept + "shop.kept",
                         "v1 8,36,9,-,-,-,-,-,-,-,-,-,-,-,-;tailrace" + last + "shop.last");
@@ -60,7 +60,7 @@ class OutboxMessagesTest {
 
     @Test
     void encodesEveryField(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         Origin origin = new Origin("tenant", "user", "a,b", "corr", "cause", "00-trace");
         TailraceClient client = TailraceClient.builder()
                 .outboxMode(OutboxMode.MESSAGE)
@@ -79,7 +79,7 @@ class OutboxMessagesTest {
             UUID binary = client.outbox()
                     .publish(connection, Event.of("shop.paid").binary("ß".getBytes(StandardCharsets.UTF_8), "x/y"));
             connection.commit();
-            assertThat(heard(stack))
+            assertThat(slotMessages(stack))
                     .containsExactly(
                             "v1 8,36,12,1,7,8,21,6,4,3,4,5,8,15,-;tailrace" + id
                                     + "shop.paid.v33kä😀a/b+json{\"quote\\\"\" : \"\\\\ ü\"}tenantusera,bcorrcause00-trace {\"a\" : 1e400}\n",
@@ -90,7 +90,7 @@ class OutboxMessagesTest {
 
     @Test
     void enforcesColumnAndSizeLimits(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         assertRefused(stack, "NULL", "", "", "event_name is null", "23502");
         for (String field : List.of(
                 "ordering_key 512",
@@ -102,9 +102,9 @@ class OutboxMessagesTest {
                 "causation_id 64",
                 "traceparent 128")) {
             String name = field.substring(0, field.indexOf(' '));
-            int most = Integer.parseInt(field.substring(field.indexOf(' ') + 1));
-            assertRefused(stack, "'a.b'", name, "'" + "ä".repeat(most + 1) + "'", name, "23514");
-            stack.execute("SELECT tailrace.emit('a.b', %s => '%s')".formatted(name, "ä".repeat(most)));
+            int maxLength = Integer.parseInt(field.substring(field.indexOf(' ') + 1));
+            assertRefused(stack, "'a.b'", name, "'" + "ä".repeat(maxLength + 1) + "'", name, "23514");
+            stack.execute("SELECT tailrace.emit('a.b', %s => '%s')".formatted(name, "ä".repeat(maxLength)));
         }
         assertRefused(stack, "'a.b'", "payload => '1', payload_binary", "'x'", "payload_binary", "23514");
         assertRefused(stack, "'a.b'", "payload", "'{'", "json", "22P02");
@@ -131,38 +131,38 @@ class OutboxMessagesTest {
                     FOR f IN SELECT oid FROM pg_proc WHERE proname = 'pg_logical_emit_message' LOOP
                         EXECUTE format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', f);
                     END LOOP; END $do$""");
-        Database.migrate(stack, role);
+        ClientTestDatabase.migrate(stack, role);
         stack.execute("REVOKE INSERT ON tailrace.outbox FROM " + role);
-        try (Connection connection = Database.connectAs(stack, role)) {
+        try (Connection connection = ClientTestDatabase.connectAs(stack, role)) {
             connection.setAutoCommit(false);
             CLIENT.outbox()
                     .publish(
                             connection,
                             Event.of("shop.paid").key("k").json("{}").header("h", "v"));
             connection.commit();
-            assertThatThrownBy(() -> Database.rows(
+            assertThatThrownBy(() -> ClientTestDatabase.rows(
                             connection, "SELECT pg_logical_emit_message(true, 'tailrace.outbox', 'forged')"))
                     .hasMessageContaining("permission denied");
             connection.rollback();
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
         }
-        assertThat(heard(stack)).hasSize(1);
+        assertThat(slotMessages(stack)).hasSize(1);
     }
 
     @Test
     void supportsSpecialCharactersInTableNames(Stack stack) throws Exception {
-        TableNames odd = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
-        Database.migrate(stack, odd, "postgres");
+        TableNames specialNames = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
+        ClientTestDatabase.migrate(stack, specialNames, "postgres");
         TailraceClient client = TailraceClient.builder()
-                .tables(odd)
+                .tables(specialNames)
                 .outboxMode(OutboxMode.MESSAGE)
                 .build();
         try (Connection connection = begin(stack)) {
             UUID id = client.outbox().publish(connection, Event.of("shop.paid"));
             connection.commit();
-            assertThat(heard(stack))
-                    .containsExactly("v1 18,36,9,-,-,-,-,-,-,-,-,-,-,-,-;" + odd.schema() + id + "shop.paid");
+            assertThat(slotMessages(stack))
+                    .containsExactly("v1 18,36,9,-,-,-,-,-,-,-,-,-,-,-,-;" + specialNames.schema() + id + "shop.paid");
         }
     }
 
@@ -177,21 +177,21 @@ class OutboxMessagesTest {
 
     private static String sqlStateOf(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof SQLException refused) {
-                return String.valueOf(refused.getSQLState());
+            if (cause instanceof SQLException sqlError) {
+                return String.valueOf(sqlError.getSQLState());
             }
         }
         return "none";
     }
 
     /** The contents of the outbox messages that the slot would deliver. */
-    private static List<String> heard(Stack stack) throws SQLException {
+    private static List<String> slotMessages(Stack stack) throws SQLException {
         String peek =
                 "SELECT data FROM pg_logical_slot_peek_binary_changes('%s', NULL, NULL, 'proto_version', '1', 'publication_names', '%s', 'messages', 'true')"
                         .formatted(
-                                Database.ownership(stack).slot(),
-                                Database.ownership(stack).publication());
-        List<String> heard = new ArrayList<>();
+                                ClientTestDatabase.ownership(stack).slot(),
+                                ClientTestDatabase.ownership(stack).publication());
+        List<String> slotMessages = new ArrayList<>();
         try (Connection connection = stack.connect();
                 Statement statement = connection.createStatement();
                 ResultSet changes = statement.executeQuery(peek)) {
@@ -207,10 +207,10 @@ class OutboxMessagesTest {
                     assertThat(prefix).hasToString("tailrace.outbox");
                     byte[] content = new byte[data.getInt()];
                     data.get(content);
-                    heard.add(new String(content, StandardCharsets.UTF_8));
+                    slotMessages.add(new String(content, StandardCharsets.UTF_8));
                 }
             }
         }
-        return heard;
+        return slotMessages;
     }
 }

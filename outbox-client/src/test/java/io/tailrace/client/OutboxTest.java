@@ -1,9 +1,9 @@
 package io.tailrace.client;
 
-import static io.tailrace.client.Database.begin;
-import static io.tailrace.client.Database.lent;
-import static io.tailrace.client.Database.rows;
-import static io.tailrace.client.Database.value;
+import static io.tailrace.client.ClientTestDatabase.begin;
+import static io.tailrace.client.ClientTestDatabase.guarded;
+import static io.tailrace.client.ClientTestDatabase.rows;
+import static io.tailrace.client.ClientTestDatabase.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,19 +26,19 @@ class OutboxTest {
 
     @Test
     void commitsAndRollsBackWithCallersTransaction(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection connection = begin(stack)) {
-            Connection lent = lent(connection);
-            CLIENT.outbox().publish(lent, Event.of("shop.kept").header("h", "1"));
+            Connection guarded = guarded(connection);
+            CLIENT.outbox().publish(guarded, Event.of("shop.kept").header("h", "1"));
             Savepoint savepoint = connection.setSavepoint();
-            CLIENT.outbox().publish(lent, Event.of("shop.undone"));
+            CLIENT.outbox().publish(guarded, Event.of("shop.undone"));
             connection.rollback(savepoint);
             connection.commit();
 
-            CLIENT.outbox().publish(lent, Event.of("shop.undone"));
-            CLIENT.commands().schedule(lent, Command.of("undone"));
-            CLIENT.commands().schedule(lent, Command.of("undone").dedup("d", OnDuplicate.REPLACE), Duration.ZERO);
-            CLIENT.inbox().once(lent, "billing", UUID.randomUUID(), () -> {});
+            CLIENT.outbox().publish(guarded, Event.of("shop.undone"));
+            CLIENT.commands().schedule(guarded, Command.of("undone"));
+            CLIENT.commands().schedule(guarded, Command.of("undone").dedup("d", OnDuplicate.REPLACE), Duration.ZERO);
+            CLIENT.inbox().once(guarded, "billing", UUID.randomUUID(), () -> {});
             connection.rollback();
         }
         assertThat(rows(stack, "SELECT event_name FROM tailrace.outbox")).containsExactly("shop.kept");
@@ -51,7 +51,7 @@ class OutboxTest {
 
     @Test
     void autocommitRequiresStandingAlone(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
             assertThatThrownBy(() -> CLIENT.outbox().publish(connection, Event.of("shop.opened")))
                     .isInstanceOf(IllegalStateException.class)
@@ -74,7 +74,7 @@ class OutboxTest {
 
     @Test
     void preservesPayloadBytes(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         List<String> payloads = List.of(
                 "null",
                 "{}",
@@ -120,7 +120,7 @@ class OutboxTest {
 
     @Test
     void storesEveryFieldInItsColumn(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         Origin origin = new Origin("tenant", "user", "a,b", "corr", "cause", "00-trace");
         TailraceClient client = TailraceClient.builder().origin(() -> origin).build();
         UUID id = UUID.randomUUID();
@@ -147,7 +147,7 @@ class OutboxTest {
 
     @Test
     void generatesTimeOrderedVersion7Ids(Stack stack) throws Exception {
-        Database.migrate(stack);
+        ClientTestDatabase.migrate(stack);
         assertThat(value(stack, """
                         WITH made AS MATERIALIZED (SELECT n, tailrace.new_id() AS id FROM generate_series(1, 5000) n)
                         SELECT count(DISTINCT id), bool_and(substr(id::text, 15, 1) = '7'), bool_and(substr(id::text, 20, 1) IN ('8', '9', 'a', 'b')),
@@ -166,8 +166,8 @@ class OutboxTest {
                 "REVOKE ALL ON SCHEMA public FROM PUBLIC",
                 "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC",
                 "GRANT CONNECT ON DATABASE " + stack.database() + " TO " + role);
-        Database.migrate(stack, role);
-        try (Connection connection = Database.connectAs(stack, role)) {
+        ClientTestDatabase.migrate(stack, role);
+        try (Connection connection = ClientTestDatabase.connectAs(stack, role)) {
             connection.setAutoCommit(false);
             Commands commands = CLIENT.commands();
             CLIENT.outbox()
@@ -199,9 +199,9 @@ class OutboxTest {
 
     @Test
     void supportsSpecialCharactersInTableNames(Stack stack) throws Exception {
-        TableNames odd = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
-        Database.migrate(stack, odd, "postgres");
-        TailraceClient client = TailraceClient.builder().tables(odd).build();
+        TableNames specialNames = new TableNames("Schéma \"ß\" 'q' \\", "Aus.gang?\"", "BEFEHLE 表");
+        ClientTestDatabase.migrate(stack, specialNames, "postgres");
+        TailraceClient client = TailraceClient.builder().tables(specialNames).build();
         try (Connection connection = begin(stack)) {
             client.outbox().publish(connection, Event.of("shop.paid"));
             UUID id = client.commands().schedule(connection, Command.of("mail").dedup("d", OnDuplicate.REPLACE));

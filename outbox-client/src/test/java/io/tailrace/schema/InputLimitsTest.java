@@ -25,8 +25,13 @@ class InputLimitsTest {
             for (boolean writes : List.of(false, true)) {
                 Grants grants = new Grants(writes ? List.of() : List.of(role), writes ? List.of(role) : List.of());
                 Schema.migrate(
-                        connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack), grants, line -> {});
-                assertThat(Database.rows(connection, rights)).containsExactly(writes ? "f|t|t" : "t|t|t");
+                        connection,
+                        TableNames.DEFAULT,
+                        Scope.ALL,
+                        SchemaTestDatabase.ownership(stack),
+                        grants,
+                        line -> {});
+                assertThat(SchemaTestDatabase.rows(connection, rights)).containsExactly(writes ? "f|t|t" : "t|t|t");
             }
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
@@ -35,10 +40,10 @@ class InputLimitsTest {
 
     @Test
     void warnsAboutPublicEmitPrivilegeUntilRevoked(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
-            Jdbc.run(connection, notice.substring(notice.indexOf("REVOKE"), notice.lastIndexOf(';')));
+            SchemaJdbc.run(connection, notice.substring(notice.indexOf("REVOKE"), notice.lastIndexOf(';')));
             assertThat(Schema.messageNotice(connection, TableNames.DEFAULT)).isEmpty();
         }
     }
@@ -46,19 +51,19 @@ class InputLimitsTest {
     /** A row too large for the engine's memory fails at insert. Existing rows are not affected. */
     @Test
     void rejectsRowTooLargeToCapture(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         String large = "convert_to(repeat('x', 40000000), 'UTF8')";
         try (Connection connection = stack.connect()) {
             for (String insert : List.of(
                     "outbox (event_name, payload_binary) VALUES ('a.b', " + large + ")",
                     "outbox (event_name) VALUES (repeat('x', 70000000))",
                     "internal_command (command_name, payload_binary) VALUES ('a', " + large + ")")) {
-                assertThatThrownBy(() -> Jdbc.run(connection, "INSERT INTO tailrace." + insert))
+                assertThatThrownBy(() -> SchemaJdbc.run(connection, "INSERT INTO tailrace." + insert))
                         .as(insert)
                         .hasMessageContaining("row_size_check");
             }
             // An existing command that exceeds the limit can still run.
-            Jdbc.run(connection, """
+            SchemaJdbc.run(connection, """
                     INSERT INTO tailrace.internal_command (command_name) VALUES ('a');
                     DO $do$ BEGIN
                         EXECUTE (SELECT 'ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check, ADD CONSTRAINT row_size_check '
@@ -66,7 +71,7 @@ class InputLimitsTest {
                             WHERE conname = 'row_size_check' AND conrelid = 'tailrace.internal_command'::regclass);
                     END $do$""");
             assertThat(
-                            Database.rows(
+                            SchemaTestDatabase.rows(
                                     connection,
                                     "SELECT verdict, tailrace.complete_command(c.id, 0, claim_xid) FROM tailrace.internal_command c, tailrace.claim_command(c.id, 's', NULL, 1, 0, NULL, false, 60000)"))
                     .containsExactly("RUN|t");

@@ -1,6 +1,6 @@
 package io.tailrace.schema;
 
-import static io.tailrace.schema.Database.rows;
+import static io.tailrace.schema.SchemaTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -55,7 +55,7 @@ class InsertFormsTest {
 
     @Test
     void tablesAcceptInsertsThatReadNoColumns(Stack stack) throws Exception {
-        try (Connection application = application(stack)) {
+        try (Connection application = connectAsWriter(stack)) {
             for (String table : List.of("outbox", "internal_command")) {
                 insert(stack, application, table, "", WRITING);
                 insert(
@@ -79,17 +79,17 @@ class InsertFormsTest {
                 }
             }
             // An entity with zero values in the fields that the application did not set.
-            Jdbc.run(application, """
+            SchemaJdbc.run(application, """
                     INSERT INTO tailrace.internal_command (command_name, status, turn, attempts, halts, hold, reason, created_at)
                     VALUES ('a', '', 0, 0, false, '', '', '-infinity')""");
-            assertThat(Database.value(stack, """
+            assertThat(SchemaTestDatabase.value(stack, """
                     SELECT bool_and(status = 'PENDING' AND hold IS NULL AND isfinite(created_at)) FROM tailrace.internal_command""")).isEqualTo("t");
         }
     }
 
     @Test
     void viewsReturnInsertedRowsBeforeAndAfterPartitioning(Stack stack) throws Exception {
-        try (Connection application = application(stack);
+        try (Connection application = connectAsWriter(stack);
                 Connection owner = stack.connect()) {
             for (String table : List.of("outbox", "internal_command")) {
                 for (List<String> forms : List.of(WRITING, RETURNING_GENERATED, RETURNING_ALL)) {
@@ -110,14 +110,14 @@ class InsertFormsTest {
             assertThat(rows(application, once)).hasSize(1);
             assertThat(rows(application, once)).isEmpty();
 
-            Schema.partitionOutbox(owner, TableNames.DEFAULT, Database.ownership(stack));
+            Schema.partitionOutbox(owner, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
             insert(
                     stack,
                     application,
                     "outbox",
                     "_insert",
                     List.of("INSERT INTO :t (id, :name, occurred_at) VALUES (NULL, 'a.b', '2999-01-01') RETURNING *"));
-            assertThatThrownBy(() -> Jdbc.run(
+            assertThatThrownBy(() -> SchemaJdbc.run(
                             application, "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', NULL)"))
                     .hasMessageContaining("partition");
             assertThat(rows(application, "TABLE tailrace.outbox_insert")).isEmpty();
@@ -126,7 +126,7 @@ class InsertFormsTest {
 
     @Test
     void writerCannotReadOtherRowsOrSetCommandState(Stack stack) throws Exception {
-        try (Connection application = application(stack)) {
+        try (Connection application = connectAsWriter(stack)) {
             stack.execute("INSERT INTO tailrace.internal_command (command_name, dedup_key) VALUES ('a', 'd')");
             assertThat(rows(application, "TABLE tailrace.internal_command_insert"))
                     .isEmpty();
@@ -163,13 +163,14 @@ class InsertFormsTest {
 
     @Test
     void optionalGrantsAllowReturningGeneratedValues(Stack stack) throws Exception {
-        try (Connection application = application(stack)) {
+        try (Connection application = connectAsWriter(stack)) {
             for (String line : Files.readAllLines(Path.of("../docs/use/inserts.md"))) {
                 if (line.startsWith("GRANT ")) {
                     stack.execute(line.replace("shop_app", role(stack)));
                 }
             }
-            Database.runScript(stack, Schema.partitionScript(TableNames.DEFAULT, Database.ownership(stack)));
+            SchemaTestDatabase.runScript(
+                    stack, Schema.partitionScript(TableNames.DEFAULT, SchemaTestDatabase.ownership(stack)));
             for (String table : List.of("outbox", "internal_command")) {
                 insert(stack, application, table, "", RETURNING_GENERATED);
                 assertDenied(application, "SELECT payload FROM tailrace." + table);
@@ -178,7 +179,7 @@ class InsertFormsTest {
     }
 
     private static void assertDenied(Connection application, String sql) {
-        assertThatThrownBy(() -> Jdbc.run(application, sql), "%s", sql).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> SchemaJdbc.run(application, sql), "%s", sql).hasMessageContaining("permission denied");
     }
 
     private static void executeBatchOfThree(PreparedStatement batch) throws SQLException {
@@ -192,12 +193,12 @@ class InsertFormsTest {
     private static void insert(Stack stack, Connection application, String table, String suffix, List<String> forms)
             throws SQLException {
         String count = "SELECT count(*) FROM tailrace." + table;
-        int before = Integer.parseInt(Database.value(stack, count));
+        int before = Integer.parseInt(SchemaTestDatabase.value(stack, count));
         for (String form : forms) {
             String sql = fill(application, table, suffix, form);
-            assertThatCode(() -> Jdbc.run(application, sql)).as(sql).doesNotThrowAnyException();
+            assertThatCode(() -> SchemaJdbc.run(application, sql)).as(sql).doesNotThrowAnyException();
         }
-        assertThat(Database.value(stack, count)).asInt().isEqualTo(before + forms.size());
+        assertThat(SchemaTestDatabase.value(stack, count)).asInt().isEqualTo(before + forms.size());
     }
 
     private static String fill(Connection connection, String table, String suffix, String form) throws SQLException {
@@ -217,11 +218,12 @@ class InsertFormsTest {
         return stack.namespace() + "_writer";
     }
 
-    private static Connection application(Stack stack) throws SQLException {
+    private static Connection connectAsWriter(Stack stack) throws SQLException {
         stack.execute("CREATE ROLE " + role(stack) + " LOGIN");
         try (Connection owner = stack.connect()) {
             Grants grants = new Grants(List.of(), List.of(role(stack)));
-            Schema.migrate(owner, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack), grants, line -> {});
+            Schema.migrate(
+                    owner, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, line -> {});
         }
         return DriverManager.getConnection(
                 stack.jdbcUrl().replace("user=postgres", "user=" + role(stack)) + "&reWriteBatchedInserts=true");

@@ -26,10 +26,10 @@ class MigrateTest {
 
     @Test
     void createsSchemaOnceAndReportsEachStep(Stack stack) throws Exception {
-        MigrationReport first = Database.migrate(stack);
-        MigrationReport second = Database.migrate(stack);
+        MigrationReport first = SchemaTestDatabase.migrate(stack);
+        MigrationReport second = SchemaTestDatabase.migrate(stack);
 
-        Ownership owner = Database.ownership(stack);
+        Ownership owner = SchemaTestDatabase.ownership(stack);
         assertThat(first.done())
                 .containsExactly(
                         "created schema tailrace",
@@ -65,14 +65,14 @@ class MigrateTest {
                         "wrote the owner: namespace %s, slot %s, publication %s"
                                 .formatted(owner.namespace(), owner.slot(), owner.publication()));
         assertThat(second.changed()).isFalse();
-        assertThat(Database.differences(stack)).isEmpty();
-        assertThat(Database.value(
+        assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
+        assertThat(SchemaTestDatabase.value(
                         stack,
                         "SELECT plugin, temporary, two_phase, to_jsonb(s)->'failover', slot_type FROM pg_replication_slots s WHERE slot_name = '"
                                 + owner.slot() + "'"))
                 .isEqualTo("pgoutput|f|f|true|logical");
         assertThat(
-                        Database.value(
+                        SchemaTestDatabase.value(
                                 stack,
                                 "SELECT s.slot_created_lsn = r.confirmed_flush_lsn, started_at FROM tailrace.source s JOIN pg_replication_slots r ON r.slot_name = s.slot"))
                 .isEqualTo("t|null");
@@ -80,17 +80,18 @@ class MigrateTest {
 
     @Test
     void warnsAboutSlotWithoutFailover(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
             assertThat(Schema.notices(connection, TableNames.DEFAULT)).isEmpty();
         }
-        String slot = Database.ownership(stack).slot();
+        String slot = SchemaTestDatabase.ownership(stack).slot();
         stack.execute(
                 "SELECT pg_drop_replication_slot('" + slot + "')",
                 "SELECT pg_create_logical_replication_slot('" + slot + "', 'pgoutput')");
-        boolean standbysKeepSlots = Integer.parseInt(Database.value(stack, "SHOW server_version_num")) >= 170_000;
+        boolean supportsFailoverSlots =
+                Integer.parseInt(SchemaTestDatabase.value(stack, "SHOW server_version_num")) >= 170_000;
         try (Connection connection = stack.connect()) {
-            assertThat(Schema.notices(connection, TableNames.DEFAULT)).hasSize(standbysKeepSlots ? 1 : 0);
+            assertThat(Schema.notices(connection, TableNames.DEFAULT)).hasSize(supportsFailoverSlots ? 1 : 0);
             assertThat(Schema.differences(connection, TableNames.DEFAULT))
                     .as("a warning is not a schema difference")
                     .isEmpty();
@@ -100,14 +101,14 @@ class MigrateTest {
     @Test
     void concurrentMigrationsApplyChangesOnce(Stack stack) throws Exception {
         stack.database();
-        CyclicBarrier together = new CyclicBarrier(2);
+        CyclicBarrier barrier = new CyclicBarrier(2);
         ExecutorService threads = Executors.newFixedThreadPool(2);
         try {
             List<Future<MigrationReport>> both = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
                 both.add(threads.submit(() -> {
-                    together.await(10, TimeUnit.SECONDS);
-                    return Database.migrate(stack);
+                    barrier.await(10, TimeUnit.SECONDS);
+                    return SchemaTestDatabase.migrate(stack);
                 }));
             }
             List<Boolean> changed = new ArrayList<>();
@@ -122,38 +123,38 @@ class MigrateTest {
 
     @Test
     void adoptsSlotOfInterruptedMigration(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         // Simulates a crash between creating the slot and writing the source row.
         stack.execute("DELETE FROM tailrace.source");
 
-        assertThat(Database.migrate(stack).done().get(0)).startsWith("adopted slot");
+        assertThat(SchemaTestDatabase.migrate(stack).done().get(0)).startsWith("adopted slot");
     }
 
     @Test
     void doesNotRecreateDroppedSlot(Stack stack) throws Exception {
-        Database.migrate(stack);
-        stack.execute(
-                "SELECT pg_drop_replication_slot('" + Database.ownership(stack).slot() + "')");
+        SchemaTestDatabase.migrate(stack);
+        stack.execute("SELECT pg_drop_replication_slot('"
+                + SchemaTestDatabase.ownership(stack).slot() + "')");
 
-        assertThatThrownBy(() -> Database.migrate(stack))
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("no longer exists: rows committed since it was last read are not in Kafka");
     }
 
     @Test
     void rejectsRowsOlderThanSlot(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute("DELETE FROM tailrace.source", "INSERT INTO tailrace.outbox (event_name) VALUES ('shop.opened')");
 
-        assertThatThrownBy(() -> Database.migrate(stack))
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("which cannot be captured");
     }
 
     @Test
     void rejectsDifferentOwner(Stack stack) throws Exception {
-        Database.migrate(stack);
-        Ownership owner = Database.ownership(stack);
+        SchemaTestDatabase.migrate(stack);
+        Ownership owner = SchemaTestDatabase.ownership(stack);
         try (Connection connection = stack.connect()) {
             assertThatThrownBy(() -> Schema.migrate(
                             connection,
@@ -173,7 +174,7 @@ class MigrateTest {
                 "CREATE SCHEMA tailrace",
                 "CREATE TABLE tailrace.outbox (id bigint PRIMARY KEY, event_name varchar(40), payload jsonb, sent boolean NOT NULL)");
 
-        assertThatThrownBy(() -> Database.migrate(stack))
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("schema tailrace contains a table that Tailrace did not create (outbox)")
                 .hasMessageContaining("\"tailrace\".\"outbox\": column id is bigint, expected uuid")
@@ -185,7 +186,7 @@ class MigrateTest {
                 .hasMessageContaining("column sent is boolean NOT NULL without a default, expected absent")
                 .hasMessageContaining("constraint PRIMARY KEY (id) is present, expected absent");
         assertThat(
-                        Database.value(
+                        SchemaTestDatabase.value(
                                 stack,
                                 "SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'tailrace' AND relkind = 'r'"))
                 .isEqualTo("1");
@@ -193,20 +194,20 @@ class MigrateTest {
 
     @Test
     void rejectsForeignTableWithIdenticalDefinition(Stack stack) throws Exception {
-        Database.migrate(stack, TableNames.DEFAULT, Scope.INBOX);
+        SchemaTestDatabase.migrate(stack, TableNames.DEFAULT, Scope.INBOX);
         stack.execute("DELETE FROM tailrace.schema_version");
 
-        assertThatThrownBy(() -> Database.migrate(stack, TableNames.DEFAULT, Scope.INBOX))
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack, TableNames.DEFAULT, Scope.INBOX))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("did not create (delivery)");
     }
 
     @Test
     void rejectsChecksumMismatch(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute("UPDATE tailrace.schema_version SET checksum = 'x' WHERE description = 'tables'");
 
-        assertThatThrownBy(() -> Database.migrate(stack))
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("V001 tables was applied with different content");
     }
@@ -260,13 +261,16 @@ class MigrateTest {
 
     @Test
     void reportsEverySchemaDrift(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             for (Map.Entry<String, String> drift : DRIFTS.entrySet()) {
-                Jdbc.run(
+                SchemaJdbc.run(
                         connection,
-                        drift.getKey().replace("%p", Database.ownership(stack).publication()));
+                        drift.getKey()
+                                .replace(
+                                        "%p",
+                                        SchemaTestDatabase.ownership(stack).publication()));
                 assertThat(Schema.differences(connection, TableNames.DEFAULT))
                         .as(drift.getKey())
                         .extracting(Difference::toString)
@@ -279,36 +283,37 @@ class MigrateTest {
 
     @Test
     void migrationRejectsSchemaDrift(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute("ALTER TABLE tailrace.delivery SET UNLOGGED");
-        assertThatThrownBy(() -> Database.migrate(stack)).isInstanceOf(StartRefused.class);
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack)).isInstanceOf(StartRefused.class);
         stack.execute(
                 "ALTER TABLE tailrace.delivery SET LOGGED",
-                "ALTER PUBLICATION " + Database.ownership(stack).publication() + " DROP TABLE tailrace.outbox");
-        assertThatThrownBy(() -> Database.migrate(stack))
+                "ALTER PUBLICATION " + SchemaTestDatabase.ownership(stack).publication()
+                        + " DROP TABLE tailrace.outbox");
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("rows committed since it was altered may not have been published");
     }
 
     @Test
     void acceptsAdditionalObjects(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute(
                 "ALTER TABLE tailrace.outbox ADD COLUMN note text, ADD COLUMN n int NOT NULL DEFAULT 0",
                 "CREATE INDEX ON tailrace.outbox (note)",
                 "CREATE TABLE tailrace.orders (id int PRIMARY KEY)",
                 "INSERT INTO tailrace.schema_version (version, description, checksum) VALUES (99, 'of a later release', 'x')");
 
-        assertThat(Database.differences(stack)).isEmpty();
-        assertThat(Database.migrate(stack).changed()).isFalse();
+        assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
+        assertThat(SchemaTestDatabase.migrate(stack).changed()).isFalse();
     }
 
     @Test
     void warnsAboutRowLevelSecurity(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute("ALTER TABLE tailrace.internal_command ENABLE ROW LEVEL SECURITY");
 
-        assertThat(Database.migrate(stack).notes())
+        assertThat(SchemaTestDatabase.migrate(stack).notes())
                 .singleElement()
                 .asString()
                 .contains("row-level security is on for \"tailrace\".\"internal_command\"");
@@ -323,8 +328,8 @@ class MigrateTest {
                 "GRANT CONNECT ON DATABASE " + stack.database() + " TO " + role);
         try (Connection connection =
                 DriverManager.getConnection(stack.jdbcUrl().replace("user=postgres", "user=" + role))) {
-            assertThatThrownBy(
-                            () -> Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack)))
+            assertThatThrownBy(() -> Schema.migrate(
+                            connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack)))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("ALTER ROLE \"" + role + "\" REPLICATION")
                     .hasMessageContaining("GRANT CREATE ON DATABASE \"" + stack.database() + "\" TO \"" + role + "\"");

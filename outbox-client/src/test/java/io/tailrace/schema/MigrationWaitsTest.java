@@ -27,32 +27,33 @@ class MigrationWaitsTest {
                 "SELECT pg_current_xact_id()"
             })
     void migrationReportsBlockingSession(String blocking, Stack stack) throws Exception {
-        Ownership owner = Database.ownership(stack);
+        Ownership owner = SchemaTestDatabase.ownership(stack);
         String script = Schema.script(TableNames.DEFAULT, Scope.ALL, owner);
-        Database.runScript(
+        SchemaTestDatabase.runScript(
                 stack, script.substring(0, script.lastIndexOf("BEGIN;", script.indexOf("CREATE PUBLICATION"))));
         try (Connection connection = stack.connect()) {
             Migrator migrator = new Migrator(connection, TableNames.DEFAULT, Scope.ALL, owner, 1, line -> {});
-            assertNamed(stack, blocking, () -> migrator.migrate(Grants.NONE));
+            assertReportsBlocker(stack, blocking, () -> migrator.migrate(Grants.NONE));
         }
     }
 
     @Test
     void partitioningReportsBlockingSession(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
-            assertNamed(
+            assertReportsBlocker(
                     stack,
                     "SELECT FROM tailrace.outbox",
-                    () -> Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack)));
+                    () -> Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack)));
         }
     }
 
-    private static void assertNamed(Stack stack, String blocking, Jdbc.Work work) throws Exception {
+    private static void assertReportsBlocker(Stack stack, String blocking, SchemaJdbc.SqlAction work) throws Exception {
         try (Connection holder = stack.connect()) {
-            String pid = Database.rows(holder, "SELECT pg_backend_pid()").get(0);
+            String pid =
+                    SchemaTestDatabase.rows(holder, "SELECT pg_backend_pid()").get(0);
             holder.setAutoCommit(false);
-            Jdbc.run(holder, blocking);
+            SchemaJdbc.run(holder, blocking);
             assertThatThrownBy(work::run).hasMessageContainingAll("pid " + pid + " ", "Fix: ");
         }
     }

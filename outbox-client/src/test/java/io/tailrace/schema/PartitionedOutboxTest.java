@@ -18,41 +18,41 @@ class PartitionedOutboxTest {
         String role = stack.namespace() + "_app";
         stack.execute("CREATE ROLE " + role);
         try (Connection connection = stack.connect()) {
-            Ownership ownership = Database.ownership(stack);
+            Ownership ownership = SchemaTestDatabase.ownership(stack);
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership, List.of(role));
-            Jdbc.run(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
+            SchemaJdbc.run(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
 
             assertThat(Schema.partitionOutbox(connection, TableNames.DEFAULT, ownership))
                     .isTrue();
             assertThat(Schema.partitionOutbox(connection, TableNames.DEFAULT, ownership))
                     .isFalse();
 
-            assertThat(Database.differences(stack)).isEmpty();
+            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
             assertThat(Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership, List.of(role))
                             .done())
                     .isEmpty();
-            Jdbc.run(
+            SchemaJdbc.run(
                     connection,
                     "CREATE TABLE tailrace.far PARTITION OF tailrace.outbox FOR VALUES FROM ('2100-01-01') TO (MAXVALUE)");
-            Jdbc.run(
+            SchemaJdbc.run(
                     connection,
                     "SET ROLE " + role + "; INSERT INTO tailrace.outbox (event_name) VALUES ('a.after'); RESET ROLE");
-            assertThat(Database.rows(
+            assertThat(SchemaTestDatabase.rows(
                             connection, "SELECT event_name, tableoid::regclass FROM tailrace.outbox ORDER BY 1"))
                     .containsExactly("a.after|tailrace.outbox_first", "a.before|tailrace.outbox_first");
 
             connection.setAutoCommit(false);
-            Jdbc.run(connection, "ALTER TABLE tailrace.far SET UNLOGGED");
+            SchemaJdbc.run(connection, "ALTER TABLE tailrace.far SET UNLOGGED");
             assertThat(Schema.differences(connection, TableNames.DEFAULT))
                     .extracting(Difference::actual)
                     .containsExactly("partitioned table with a partition that is not logged");
             connection.rollback();
-            Jdbc.run(connection, "ALTER TABLE tailrace.outbox DETACH PARTITION tailrace.outbox_default");
+            SchemaJdbc.run(connection, "ALTER TABLE tailrace.outbox DETACH PARTITION tailrace.outbox_default");
             assertThat(Schema.differences(connection, TableNames.DEFAULT))
                     .extracting(Difference::actual)
                     .containsExactly("partitioned table without a DEFAULT partition");
             connection.rollback();
-            Jdbc.run(connection, "DROP OWNED BY " + role + "; DROP ROLE " + role);
+            SchemaJdbc.run(connection, "DROP OWNED BY " + role + "; DROP ROLE " + role);
             connection.commit();
         }
     }
@@ -60,58 +60,59 @@ class PartitionedOutboxTest {
     /** Moving a row to another partition would publish it again. */
     @Test
     void addingPartitionRequiresNoRowMoves(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
-            Jdbc.run(
+            SchemaJdbc.run(
                     connection,
                     // Simulates an upgraded table, whose existing rows were not validated against the constraint.
                     """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check, ADD CONSTRAINT row_size_check CHECK (event_name <> '') NOT VALID;
                     INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')""");
-            Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack));
-            Jdbc.run(connection, """
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
+            SchemaJdbc.run(connection, """
                 DO $do$ BEGIN
                     EXECUTE format('CREATE TABLE tailrace.next PARTITION OF tailrace.outbox FOR VALUES FROM (%L) TO (MAXVALUE)',
                         (SELECT substring(pg_get_expr(relpartbound, oid) FROM 'TO \\(''(.*)''\\)') FROM pg_class
                             WHERE oid = 'tailrace.outbox_first'::regclass));
                 END $do$""");
-            assertThat(Database.rows(connection, "SELECT event_name, tableoid::regclass FROM tailrace.outbox"))
+            assertThat(SchemaTestDatabase.rows(
+                            connection, "SELECT event_name, tableoid::regclass FROM tailrace.outbox"))
                     .containsExactly("a.before|tailrace.outbox_first");
         }
     }
 
     @Test
     void emptyOutboxAcceptsPartitionForAnyRange(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
-            Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack));
-            Jdbc.run(
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
+            SchemaJdbc.run(
                     connection,
                     "CREATE TABLE tailrace.every PARTITION OF tailrace.outbox FOR VALUES FROM (MINVALUE) TO (MAXVALUE)");
-            assertThat(Database.differences(stack)).isEmpty();
+            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
         }
     }
 
     @Test
     void outboxWithFutureRowsBecomesDefaultPartition(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
-            Jdbc.run(
+            SchemaJdbc.run(
                     connection,
                     "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.dated', 'infinity'), ('a.now', now())");
-            Schema.partitionOutbox(connection, TableNames.DEFAULT, Database.ownership(stack));
-            assertThat(Database.rows(connection, "SELECT DISTINCT tableoid::regclass FROM tailrace.outbox"))
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
+            assertThat(SchemaTestDatabase.rows(connection, "SELECT DISTINCT tableoid::regclass FROM tailrace.outbox"))
                     .containsExactly("tailrace.outbox_default");
-            assertThat(Database.differences(stack)).isEmpty();
-            Jdbc.run(
+            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
+            SchemaJdbc.run(
                     connection,
                     "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES (NULL, 'a.copied', '1990-01-01')");
-            assertThat(Database.rows(
+            assertThat(SchemaTestDatabase.rows(
                             connection, "SELECT id FROM tailrace.dated_event WHERE occurred_at = '1990-01-01'"))
                     .hasSize(1);
 
             // Adding the size limit does not scan the partitions.
-            Jdbc.run(connection, """
+            SchemaJdbc.run(connection, """
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
                     DROP FUNCTION tailrace.fill_event(), tailrace.fill_command(), tailrace.set_replica_identity() CASCADE;
@@ -119,9 +120,10 @@ class PartitionedOutboxTest {
                     DROP TABLE tailrace.dated_event CASCADE;
                     ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
                     DELETE FROM tailrace.schema_version WHERE description IN ('limits', 'R__inserts')""");
-            assertThat(Database.migrate(stack).done()).containsExactly("applied V012 limits", "applied R inserts");
+            assertThat(SchemaTestDatabase.migrate(stack).done())
+                    .containsExactly("applied V012 limits", "applied R inserts");
             assertThat(
-                            Database.rows(
+                            SchemaTestDatabase.rows(
                                     connection,
                                     "SELECT conrelid::regclass, convalidated FROM pg_constraint WHERE conname = 'row_size_check' ORDER BY conrelid::regclass::text"))
                     .containsExactly("tailrace.internal_command|t", "tailrace.outbox|f", "tailrace.outbox_default|f");

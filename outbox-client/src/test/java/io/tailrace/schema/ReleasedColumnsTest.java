@@ -18,12 +18,12 @@ class ReleasedColumnsTest {
 
     @Test
     void theCapturedTablesHaveExactlyTheReleasedColumns(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
-            assertThat(String.join(" ", Database.rows(connection, COLUMNS.formatted("outbox"))))
+            assertThat(String.join(" ", SchemaTestDatabase.rows(connection, COLUMNS.formatted("outbox"))))
                     .isEqualTo("id event_name event_version ordering_key payload payload_binary content_type headers"
                             + " tenant_id user_id user_roles correlation_id causation_id traceparent occurred_at");
-            assertThat(String.join(" ", Database.rows(connection, COLUMNS.formatted("internal_command"))))
+            assertThat(String.join(" ", SchemaTestDatabase.rows(connection, COLUMNS.formatted("internal_command"))))
                     .isEqualTo(
                             "id command_name ordering_key payload payload_binary content_type headers run_at dedup_key"
                                     + " max_attempts tenant_id user_id user_roles correlation_id causation_id traceparent"
@@ -34,7 +34,7 @@ class ReleasedColumnsTest {
 
     @Test
     void insertTimesOfBackdatedEventsAreVisibleOnlyToOutboxReaders(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         String role = "dating_" + stack.namespace();
         stack.execute(
                 "CREATE ROLE " + role,
@@ -42,15 +42,15 @@ class ReleasedColumnsTest {
                 "GRANT INSERT ON tailrace.outbox TO " + role,
                 "CREATE UNIQUE INDEX ON tailrace.outbox (event_name)");
         try (Connection connection = stack.connect()) {
-            Jdbc.run(connection, "SET ROLE " + role);
-            Jdbc.run(connection, """
+            SchemaJdbc.run(connection, "SET ROLE " + role);
+            SchemaJdbc.run(connection, """
                     INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES (gen_random_uuid(), 'a.plain', DEFAULT),
                         (gen_random_uuid(), 'a.dated', '2000-01-01'), (gen_random_uuid(), 'a.dated', '2001-01-01')
                     ON CONFLICT DO NOTHING""");
-            assertThat(Database.rows(connection, "TABLE tailrace.event_insert_time"))
+            assertThat(SchemaTestDatabase.rows(connection, "TABLE tailrace.event_insert_time"))
                     .isEmpty();
             stack.execute("GRANT SELECT ON tailrace.outbox TO " + role);
-            assertThat(Database.rows(connection, "TABLE tailrace.event_insert_time"))
+            assertThat(SchemaTestDatabase.rows(connection, "TABLE tailrace.event_insert_time"))
                     .hasSize(1);
         }
     }

@@ -37,7 +37,7 @@ class RepeatableFilesTest {
 
     @Test
     void reappliesChangedFilesDuringWritesUnlessNewerBuildAppliedThem(Stack stack) throws Exception {
-        Database.migrate(stack);
+        SchemaTestDatabase.migrate(stack);
         stack.execute(
                 "ALTER FUNCTION tailrace.cancel_command COST 7; ALTER FUNCTION tailrace.emit COST 7",
                 "UPDATE tailrace.schema_version SET checksum = 'older' WHERE starts_with(description, 'R__')",
@@ -45,18 +45,18 @@ class RepeatableFilesTest {
         try (Connection writer = stack.connect();
                 Connection connection = stack.connect()) {
             writer.setAutoCommit(false);
-            Jdbc.run(
+            SchemaJdbc.run(
                     writer,
                     "SET search_path = tailrace; LOCK outbox, dated_event, internal_command, delivery, pause IN ROW EXCLUSIVE MODE");
-            Migrator migrator =
-                    new Migrator(connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack), 1, line -> {});
+            Migrator migrator = new Migrator(
+                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), 1, line -> {});
 
             assertThat(migrator.migrate(Grants.NONE).done())
                     .hasSize(files(Migration.Kind.REPEATABLE).size() - 1);
-            assertThat(Database.rows(connection, "SELECT proname FROM pg_proc WHERE procost = 7"))
+            assertThat(SchemaTestDatabase.rows(connection, "SELECT proname FROM pg_proc WHERE procost = 7"))
                     .containsExactly("emit");
         }
-        assertThat(Database.migrate(stack).changed()).isFalse();
+        assertThat(SchemaTestDatabase.migrate(stack).changed()).isFalse();
     }
 
     @Test
@@ -64,9 +64,10 @@ class RepeatableFilesTest {
         stack.execute(
                 "CREATE SCHEMA tailrace; CREATE FUNCTION tailrace.new_id() RETURNS uuid RETURN gen_random_uuid()");
 
-        assertThatThrownBy(() -> Database.migrate(stack)).hasMessageContaining("did not create: new_id()");
-        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, Database.ownership(stack));
-        assertThatThrownBy(() -> Database.runScript(stack, script)).hasMessageContainingAll("new_id", "already exists");
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack)).hasMessageContaining("did not create: new_id()");
+        String script = Schema.script(TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack));
+        assertThatThrownBy(() -> SchemaTestDatabase.runScript(stack, script))
+                .hasMessageContainingAll("new_id", "already exists");
     }
 
     private static List<Migration> files(Migration.Kind kind) {

@@ -96,7 +96,8 @@ class RolesTest {
         }
         try (Connection connection = stack.connect()) {
             Grants grants = new Grants(List.of(roles.get(2)), List.of(roles.get(1)));
-            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Database.ownership(stack), grants, line -> {});
+            Schema.migrate(
+                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, line -> {});
             String engine = roles.get(3);
             stack.execute(
                     "ALTER ROLE " + engine + " REPLICATION",
@@ -131,8 +132,8 @@ class RolesTest {
             statement.execute("SET LOCAL SESSION AUTHORIZATION " + role);
             boolean isQuery = statement.execute(sql.replace(":id", ID));
             return !isQuery || statement.getResultSet().next() ? "yes" : "allowed, without effect";
-        } catch (SQLException refused) {
-            return "42501".equals(refused.getSQLState()) ? "no" : refused.toString();
+        } catch (SQLException e) {
+            return "42501".equals(e.getSQLState()) ? "no" : e.toString();
         } finally {
             connection.rollback();
         }

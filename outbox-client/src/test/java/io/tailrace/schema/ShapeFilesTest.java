@@ -19,14 +19,15 @@ class ShapeFilesTest {
     @EnumSource
     void shapeFileMatchesMigratedSchema(Scope scope, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
-            Database.install(connection, scope);
-            String made = Shape.read(connection, TableNames.DEFAULT).print();
+            SchemaTestDatabase.install(connection, scope);
+            String actual = SchemaShape.read(connection, TableNames.DEFAULT).toTsv();
             if (System.getProperty("tailrace.shape.update") != null) {
-                Files.writeString(Path.of("src/main/resources/io/tailrace/schema", Shape.fileOf(scope)), made);
+                Files.writeString(
+                        Path.of("src/main/resources/io/tailrace/schema", SchemaShape.resourceName(scope)), actual);
             }
-            assertThat(made)
+            assertThat(actual)
                     .as("after adding a migration, run this test with -Dtailrace.shape.update and review the diff")
-                    .isEqualTo(Template.resource(Shape.fileOf(scope)));
+                    .isEqualTo(SqlTemplate.readResource(SchemaShape.resourceName(scope)));
         }
     }
 }

@@ -20,19 +20,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 @RealParts
 class UpgradeTest {
 
-    private static final int RELEASED = 11;
+    private static final int RELEASED_VERSION = 11;
 
     /** @param version the last applied version; below 11 simulates an interrupted migration */
     @ParameterizedTest
     @CsvSource({"INBOX, 11, false", "ALL, 11, false", "ALL, 11, true", "ALL, 4, false"})
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
-        Ownership ownership = Database.ownership(stack);
-        Template template = PartitionedOutbox.template(TableNames.DEFAULT, ownership);
+        Ownership ownership = SchemaTestDatabase.ownership(stack);
+        SqlTemplate template = PartitionedOutbox.template(TableNames.DEFAULT, ownership);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
-            Database.install(connection, scope);
+            SchemaTestDatabase.install(connection, scope);
             if (partitioned) {
-                Jdbc.run(
+                SchemaJdbc.run(
                         connection,
                         template.fillResource("publication.sql") + template.fillResource("partition_outbox.sql"));
             }
@@ -41,7 +41,9 @@ class UpgradeTest {
 
             installRelease(connection, scope, version);
             if (partitioned) {
-                Jdbc.run(connection, template.fill(released("publication") + released("partition_outbox")));
+                SchemaJdbc.run(
+                        connection,
+                        template.fill(readReleasedFile("publication") + readReleasedFile("partition_outbox")));
             }
             connection.setAutoCommit(true);
             Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
@@ -61,9 +63,9 @@ class UpgradeTest {
                 "CREATE ROLE " + executor,
                 "GRANT CREATE ON DATABASE " + stack.database() + " TO " + owner);
         try (Connection connection = stack.connect()) {
-            Jdbc.run(connection, "SET ROLE " + owner);
-            installRelease(connection, Scope.ALL, RELEASED);
-            Jdbc.run(connection, """
+            SchemaJdbc.run(connection, "SET ROLE " + owner);
+            installRelease(connection, Scope.ALL, RELEASED_VERSION);
+            SchemaJdbc.run(connection, """
                     GRANT USAGE ON SCHEMA tailrace TO %1$s;
                     GRANT INSERT ON tailrace.outbox TO %1$s;
                     GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO %1$s;
@@ -71,13 +73,13 @@ class UpgradeTest {
                     REVOKE EXECUTE ON FUNCTION tailrace.millis FROM PUBLIC""".formatted(executor));
             String functions =
                     "SELECT oid, proowner, proacl FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace";
-            List<String> before = Database.rows(connection, functions);
+            List<String> before = SchemaTestDatabase.rows(connection, functions);
 
-            Database.migrate(stack);
+            SchemaTestDatabase.migrate(stack);
 
-            assertThat(Database.rows(connection, functions)).containsAll(before);
-            Jdbc.run(connection, "SET ROLE " + executor);
-            Jdbc.run(connection, """
+            assertThat(SchemaTestDatabase.rows(connection, functions)).containsAll(before);
+            SchemaJdbc.run(connection, "SET ROLE " + executor);
+            SchemaJdbc.run(connection, """
                     SELECT tailrace.await_callers(gen_random_uuid()), tailrace.complete_delivery('a', gen_random_uuid());
                     SELECT tailrace.cancel_command(scheduled) FROM tailrace.schedule_command('a', 'd');
                     INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', '2001-01-01')""");
@@ -89,19 +91,19 @@ class UpgradeTest {
 
     /** An upgrade does not scan partitions, so their size check stays NOT VALID. */
     private static List<String> dump(Connection connection, boolean partitioned) throws Exception {
-        return Database.rows(connection, Template.resource("dump.sql")).stream()
+        return SchemaTestDatabase.rows(connection, SqlTemplate.readResource("dump.sql")).stream()
                 .map(line -> partitioned ? line.replace(" NOT VALID", "") : line)
                 .toList();
     }
 
     private static void installRelease(Connection connection, Scope scope, int version) throws Exception {
-        Template template = Template.of(TableNames.DEFAULT);
-        Jdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(released("schema_version")));
+        SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT);
+        SchemaJdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(readReleasedFile("schema_version")));
         for (Migration migration : Migration.of(scope)) {
             if (migration.kind() != Migration.Kind.REPEATABLE && migration.version() <= version) {
-                String text = released(migration.name());
-                Jdbc.run(connection, template.fill(text));
-                Jdbc.run(
+                String text = readReleasedFile(migration.name());
+                SchemaJdbc.run(connection, template.fill(text));
+                SchemaJdbc.run(
                         connection,
                         "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
                                 .formatted(migration.version(), migration.description(), Migration.sha256(text)));
@@ -109,7 +111,7 @@ class UpgradeTest {
         }
     }
 
-    private static String released(String name) throws IOException {
+    private static String readReleasedFile(String name) throws IOException {
         try (FileSystem files = FileSystems.newFileSystem(Path.of("src/test/resources/schema-0.1.0.zip"))) {
             return Files.readString(files.getPath(name + ".sql"));
         }

@@ -1,14 +1,14 @@
 package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.AddedPartitions;
 import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.Clients;
-import io.tailrace.broker.Failures;
-import io.tailrace.broker.GroupBeginning;
+import io.tailrace.broker.FailureKinds;
+import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -20,29 +20,29 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.deadletter.DeadLetterGuard;
-import io.tailrace.router.decide.Decider;
-import io.tailrace.router.decide.LiveRoutes;
-import io.tailrace.router.decide.Routes;
-import io.tailrace.router.decode.Door;
-import io.tailrace.router.deliver.LetterForm;
-import io.tailrace.router.deliver.Redaction;
-import io.tailrace.router.flow.Assembly;
-import io.tailrace.router.flow.RowRules;
+import io.tailrace.router.decode.InputLimits;
+import io.tailrace.router.flow.RouterContext;
+import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
-import io.tailrace.router.observe.LiveLetters;
-import io.tailrace.router.observe.PendingRows;
-import io.tailrace.router.observe.RouterMetrics;
-import io.tailrace.router.topology.DeadLetterCensus;
-import io.tailrace.router.topology.DestinationWatch;
-import io.tailrace.router.topology.DestinationWatch.Watched;
-import io.tailrace.router.topology.FirstOffsets;
+import io.tailrace.router.metrics.BacklogMetrics;
+import io.tailrace.router.metrics.DeadLetterMetrics;
+import io.tailrace.router.metrics.RouterMetrics;
+import io.tailrace.router.output.DeadLetterFormat;
+import io.tailrace.router.output.RecordRedactor;
+import io.tailrace.router.routing.ReloadableRoutes;
+import io.tailrace.router.routing.RoutingDecider;
+import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.topology.DeadLetterMonitor;
+import io.tailrace.router.topology.DestinationMonitor;
+import io.tailrace.router.topology.DestinationMonitor.MonitoredTopics;
 import io.tailrace.router.topology.IntakeGate;
-import io.tailrace.router.topology.Membership;
-import io.tailrace.router.topology.PendingWatch;
+import io.tailrace.router.topology.RouterBacklogMonitor;
+import io.tailrace.router.topology.RouterGroupMembership;
+import io.tailrace.router.topology.RouterOffsetInitializer;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.router.topology.RunningTopology;
-import io.tailrace.router.topology.StreamsProperties;
-import io.tailrace.router.topology.Trimmer;
+import io.tailrace.router.topology.StreamsPropertiesValidator;
+import io.tailrace.router.topology.TopicTrimmer;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -76,29 +76,29 @@ public final class OutboxRouter implements Part {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutboxRouter.class);
 
-    private static final Duration START_AGAIN_AFTER = Duration.ofSeconds(1);
+    private static final Duration START_RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final TailraceConfig config;
     private final Topics topics;
     private final RouterMetrics metrics;
-    private final Map<String, LiveLetters> letters = new LinkedHashMap<>();
+    private final Map<String, DeadLetterMetrics> deadLetterMetricsByTopic = new LinkedHashMap<>();
 
-    private final PendingRows pending;
+    private final BacklogMetrics pending;
     private final Clock clock;
     private final LaneLimits limits;
     private final RouterState state = new RouterState();
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** Run in reverse order. Guarded by itself, because {@link #close} can race with a start. */
-    private final Deque<Runnable> opened = new ArrayDeque<>();
+    private final Deque<Runnable> closeActions = new ArrayDeque<>();
 
     /** Describes the unavailable destinations that rows wait for, if any. */
-    private volatile Supplier<Optional<String>> troubles = Optional::empty;
+    private volatile Supplier<Optional<String>> destinationProblems = Optional::empty;
 
     /** Notified when the routes change, since an unavailable destination may no longer be needed. */
-    private volatile Consumer<Duration> rerouted = longestWait -> {};
+    private volatile Consumer<Duration> routeChangeListener = maxRetryDelay -> {};
 
-    private volatile @Nullable LiveRoutes live;
+    private volatile @Nullable ReloadableRoutes liveRoutes;
 
     /** Suspends consumption during an outage that affects all rows. */
     private final IntakeGate gate;
@@ -114,18 +114,19 @@ public final class OutboxRouter implements Part {
         this.config = config;
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
-        for (String x : everyX(config)) {
-            letters.put(topics.deadLetters(x), new LiveLetters(registry, clock, x));
+        for (String channel : channels(config)) {
+            deadLetterMetricsByTopic.put(topics.deadLetters(channel), new DeadLetterMetrics(registry, clock, channel));
         }
         Map<String, String> sources = new LinkedHashMap<>();
         config.eachSource()
-                .forEach(one -> sources.put(one.ceSource(), one.source().name()));
-        this.pending = new PendingRows(registry, clock, sources);
+                .forEach(sourceConfig -> sources.put(
+                        sourceConfig.ceSource(), sourceConfig.source().name()));
+        this.pending = new BacklogMetrics(registry, clock, sources);
         this.gate = new IntakeGate(metrics);
         this.clock = clock;
     }
 
-    private static List<String> everyX(TailraceConfig config) {
+    private static List<String> channels(TailraceConfig config) {
         return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
                 .toList();
     }
@@ -137,22 +138,22 @@ public final class OutboxRouter implements Part {
 
     @Override
     public void start() {
-        StreamsProperties.require(config.kafka());
-        LiveRoutes routes = new LiveRoutes(compile(config.router()));
-        live = routes;
-        state.begin();
-        Admin admin = open(Clients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
+        StreamsPropertiesValidator.requireValid(config.kafka());
+        ReloadableRoutes routes = new ReloadableRoutes(compile(config.router()));
+        liveRoutes = routes;
+        state.start();
+        Admin admin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         try {
-            startOn(admin, routes);
-        } catch (KafkaException failed) {
-            if (Failures.needsOperator(failed)) {
-                state.become(State.FAILED, refusal(failed));
-                throw new StartRefused(refusal(failed));
+            attemptStart(admin, routes);
+        } catch (KafkaException e) {
+            if (FailureKinds.needsOperator(e)) {
+                state.transitionTo(State.FAILED, refusalMessage(e));
+                throw new StartRefused(refusalMessage(e));
             }
-            String why = KafkaErrors.describe(failed, config.kafka());
-            LOG.warn("Router cannot start yet and keeps retrying. {}", why);
-            state.become(State.STARTING, why);
-            Thread starter = new Thread(() -> startWhenPossible(admin, routes), "tailrace-router-start");
+            String reason = KafkaErrors.describe(e, config.kafka());
+            LOG.warn("Router cannot start yet and keeps retrying. {}", reason);
+            state.transitionTo(State.STARTING, reason);
+            Thread starter = new Thread(() -> retryStart(admin, routes), "tailrace-router-start");
             starter.setDaemon(true);
             starter.start();
         }
@@ -167,15 +168,15 @@ public final class OutboxRouter implements Part {
      */
     @Override
     public void reload(RouterConfig changed) {
-        Routes next = compile(changed);
-        LiveRoutes now = live;
-        if (now != null) {
-            now.become(next);
-            rerouted.accept(longestWait(changed));
+        RoutingTable next = compile(changed);
+        ReloadableRoutes current = liveRoutes;
+        if (current != null) {
+            current.set(next);
+            routeChangeListener.accept(maxRetryDelay(changed));
         }
     }
 
-    private static Duration longestWait(RouterConfig router) {
+    private static Duration maxRetryDelay(RouterConfig router) {
         return Stream.concat(
                         Stream.of(router.retry()),
                         router.routes().rules().stream().flatMap(rule -> rule.retry().stream()))
@@ -184,9 +185,10 @@ public final class OutboxRouter implements Part {
                 .orElseThrow();
     }
 
-    private Routes compile(RouterConfig from) {
+    private RoutingTable compile(RouterConfig from) {
         List<String> problems = new ArrayList<>();
-        Routes routes = Routes.compile(from.routes(), from.retry(), topics, config.subscriptionNames(), problems);
+        RoutingTable routes =
+                RoutingTable.compile(from.routes(), from.retry(), topics, config.subscriptionNames(), problems);
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
         }
@@ -196,33 +198,34 @@ public final class OutboxRouter implements Part {
     @Override
     public Health health() {
         Health health = state.health();
-        boolean isUnderWay = health.isReady() || health.state() == State.STARTING || health.state() == State.WAITING;
-        if (!isUnderWay) {
+        boolean isActive = health.isReady() || health.state() == State.STARTING || health.state() == State.WAITING;
+        if (!isActive) {
             return health;
         }
         // The topic checks identify the cause more precisely than a stream thread's exception does.
-        Optional<String> trouble = gate.reason().or(health.state() == State.STARTING ? Optional::empty : troubles);
-        return trouble.map(what -> new Health(State.WAITING, what)).orElse(health);
+        Optional<String> problem =
+                gate.pauseReason().or(health.state() == State.STARTING ? Optional::empty : destinationProblems);
+        return problem.map(detail -> new Health(State.WAITING, detail)).orElse(health);
     }
 
     @Override
     public void close() {
-        state.become(State.STOPPED, "");
+        state.transitionTo(State.STOPPED, "");
         closing.countDown();
         closeDownTo(0);
     }
 
     private int openedCount() {
-        synchronized (opened) {
-            return opened.size();
+        synchronized (closeActions) {
+            return closeActions.size();
         }
     }
 
     private void closeDownTo(int count) {
         while (true) {
             Runnable last;
-            synchronized (opened) {
-                last = opened.size() > count ? opened.pollLast() : null;
+            synchronized (closeActions) {
+                last = closeActions.size() > count ? closeActions.pollLast() : null;
             }
             if (last == null) {
                 return;
@@ -231,119 +234,123 @@ public final class OutboxRouter implements Part {
             // actions.
             try {
                 last.run();
-            } catch (KafkaException failed) {
-                LOG.warn("Failed to close a router resource", failed);
+            } catch (KafkaException e) {
+                LOG.warn("Failed to close a router resource", e);
             }
         }
     }
 
-    private String refusal(KafkaException failed) {
-        return "The router cannot start. " + KafkaErrors.describe(failed, config.kafka());
+    private String refusalMessage(KafkaException e) {
+        return "The router cannot start. " + KafkaErrors.describe(e, config.kafka());
     }
 
     /** Closes the resources that it opened if it fails, so it can be retried. */
-    private void startOn(Admin admin, LiveRoutes routes) {
+    private void attemptStart(Admin admin, ReloadableRoutes routes) {
         int before = openedCount();
         try {
-            List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).router(config.subscriptionNames());
+            List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).routerTopics(config.subscriptionNames());
             // Also verifies the size limits of the changelog topics: Streams creates those once and never updates them.
             ensureTopics(admin, specs, List.of());
-            FirstOffsets firstOffsets = new FirstOffsets(admin, config);
-            firstOffsets.ensure();
-            run(admin, routes, firstOffsets);
-        } catch (StartRefused refused) {
+            RouterOffsetInitializer firstOffsets = new RouterOffsetInitializer(admin, config);
+            firstOffsets.ensureOffsets();
+            startComponents(admin, routes, firstOffsets);
+        } catch (StartRefused e) {
             closeDownTo(0);
-            state.become(State.FAILED, String.valueOf(refused.getMessage()));
-            throw refused;
+            state.transitionTo(State.FAILED, String.valueOf(e.getMessage()));
+            throw e;
         } catch (RuntimeException failed) {
             closeDownTo(before);
             throw failed;
         }
     }
 
-    private void startWhenPossible(Admin admin, LiveRoutes routes) {
+    private void retryStart(Admin admin, ReloadableRoutes routes) {
         try {
-            while (!closing.await(START_AGAIN_AFTER.toMillis(), TimeUnit.MILLISECONDS)) {
+            while (!closing.await(START_RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    startOn(admin, routes);
+                    attemptStart(admin, routes);
                     return;
-                } catch (KafkaException still) {
-                    LOG.debug("Kafka still cannot be reached", still);
+                } catch (KafkaException e) {
+                    LOG.debug("Kafka still cannot be reached", e);
                     // Retry authentication errors too: a starting cluster rejects logins until it has loaded its users.
-                    state.become(State.STARTING, KafkaErrors.describe(still, config.kafka()));
+                    state.transitionTo(State.STARTING, KafkaErrors.describe(e, config.kafka()));
                 }
             }
         } catch (StartRefused refused) {
             LOG.error("Router failed to start: {}", refused.getMessage());
         } catch (RuntimeException bug) {
             LOG.error("Router failed to start", bug);
-            state.become(State.FAILED, "the router failed to start: " + bug);
+            state.transitionTo(State.FAILED, "the router failed to start: " + bug);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void run(Admin admin, LiveRoutes routes, FirstOffsets firstOffsets) {
+    private void startComponents(Admin admin, ReloadableRoutes routes, RouterOffsetInitializer firstOffsets) {
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
-        Optional<Function<String, TopicSpec>> maker =
+        Optional<Function<String, TopicSpec>> topicSpecFactory =
                 config.topics().autoCreate() ? Optional.of(catalog::destination) : Optional.empty();
-        Watched watched = new Watched(
-                catalog.routerWrites(config.subscriptionNames()),
-                maker,
+        MonitoredTopics watched = new MonitoredTopics(
+                catalog.routerOutputTopics(config.subscriptionNames()),
+                topicSpecFactory,
                 config.kafka().bootstrapServers());
-        Membership membership = new Membership(admin, config);
+        RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
-        Admin forMaking = open(Clients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
-        DestinationWatch destinations = open(
-                new DestinationWatch(admin, watched, keeper(forMaking), membership, gate, metrics),
-                DestinationWatch::close);
-        troubles = destinations::trouble;
-        rerouted = destinations::rerouted;
-        destinations.rerouted(longestWait(config.router()));
-        Decider decider = new Decider(routes, destinations);
+        Admin creationAdmin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
+        DestinationMonitor destinations = register(
+                new DestinationMonitor(admin, watched, keeper(creationAdmin), membership, gate, metrics),
+                DestinationMonitor::close);
+        destinationProblems = destinations::describeUnavailable;
+        routeChangeListener = destinations::onRoutesChanged;
+        destinations.onRoutesChanged(maxRetryDelay(config.router()));
+        RoutingDecider decider = new RoutingDecider(routes, destinations);
         // Leave room for the delivery headers that the router adds.
-        Door door = new Door(config.topics().maxCarriedBytes() - HeaderName.MAX_DELIVERY_BYTES);
-        RowRules rules = new RowRules(door, limits, redaction(), letterForm());
-        Assembly assembly = new Assembly(topics, config.subscriptionNames(), decider, rules, metrics, clock);
-        watch(admin);
-        open(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
-        open(new CheckpointWriter(config), CheckpointWriter::close);
-        Function<String, Set<String>> begun = topic -> GroupBeginning.of(topic, config.kafka(), topics.operations());
-        open(new Trimmer(admin, RouterTopology.trimmed(config), begun, Trimmer.KEPT, clock).start(), Trimmer::close);
-        open(
+        InputLimits inputLimits = new InputLimits(config.topics().maxCarriedBytes() - HeaderName.MAX_DELIVERY_BYTES);
+        RowPolicies rules = new RowPolicies(inputLimits, limits, redactor(), deadLetterFormat());
+        RouterContext context = new RouterContext(topics, config.subscriptionNames(), decider, rules, metrics, clock);
+        startMetricCollectors(admin);
+        register(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
+        register(new CheckpointWriter(config), CheckpointWriter::close);
+        Function<String, Set<String>> begun =
+                topic -> GroupOffsetInitializer.groupsReading(topic, config.kafka(), topics.operations());
+        register(
+                new TopicTrimmer(admin, RouterTopology.topicsToTrim(config), begun, TopicTrimmer.MIN_RECORD_AGE, clock)
+                        .start(),
+                TopicTrimmer::close);
+        register(
                 new RunningTopology(
-                        assembly,
+                        context,
                         config,
                         admin,
                         destinations,
                         firstOffsets,
-                        wouldStart(admin, firstOffsets),
-                        state::become),
+                        startupChecks(admin, firstOffsets),
+                        state::transitionTo),
                 RunningTopology::close);
     }
 
     /** Returns an action that repeats the startup checks for skipped input records and altered source topics. */
-    private Runnable wouldStart(Admin admin, FirstOffsets firstOffsets) {
-        Set<String> sources = Set.of(RouterTopology.sources(topics, config.subscriptionNames()));
-        List<TopicSpec> read = new TopicCatalog(topics, config.topics())
-                .router(config.subscriptionNames()).stream()
+    private Runnable startupChecks(Admin admin, RouterOffsetInitializer firstOffsets) {
+        Set<String> sources = Set.of(RouterTopology.inputTopics(topics, config.subscriptionNames()));
+        List<TopicSpec> sourceSpecs = new TopicCatalog(topics, config.topics())
+                .routerTopics(config.subscriptionNames()).stream()
                         .filter(spec -> sources.contains(spec.name()))
                         .toList();
         return () -> {
-            ensureTopics(admin, List.of(), read);
-            firstOffsets.ensure();
+            ensureTopics(admin, List.of(), sourceSpecs);
+            firstOffsets.ensureOffsets();
         };
     }
 
-    private void watch(Admin admin) {
-        open(new DeadLetterCensus(config.kafka(), letters), DeadLetterCensus::close);
+    private void startMetricCollectors(Admin admin) {
+        register(new DeadLetterMonitor(config.kafka(), deadLetterMetricsByTopic), DeadLetterMonitor::close);
         Set<String> raw = Set.of(topics.rawEvents(), topics.rawCommands());
         String group = config.namespace().routerApplicationId();
-        open(new PendingWatch(admin, config.kafka(), group, raw, pending), PendingWatch::close);
+        register(new RouterBacklogMonitor(admin, config.kafka(), group, raw, pending), RouterBacklogMonitor::close);
     }
 
-    private Redaction redaction() {
-        return new Redaction(
+    private RecordRedactor redactor() {
+        return new RecordRedactor(
                 config.redact().secrets(),
                 topics,
                 config.topics().maxCarriedBytes(),
@@ -351,29 +358,30 @@ public final class OutboxRouter implements Part {
                 config.subscriptions());
     }
 
-    private LetterForm letterForm() {
-        return new LetterForm(config.topics().maxCarriedBytes(), config.router().streamsErrorHeaders());
+    private DeadLetterFormat deadLetterFormat() {
+        return new DeadLetterFormat(
+                config.topics().maxCarriedBytes(), config.router().streamsErrorHeaders());
     }
 
-    private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> madeByOthers) {
-        new AddedPartitions(admin, config)
-                .ensure(
+    private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> verifiedOnly) {
+        new PartitionCountCheck(admin, config)
+                .ensureTopics(
                         keeper(admin),
                         specs,
-                        Stream.concat(madeByOthers.stream(), RouterTopology.changelogs(config).stream())
+                        Stream.concat(verifiedOnly.stream(), RouterTopology.changelogs(config).stream())
                                 .toList());
     }
 
-    private TopicKeeper keeper(Admin admin) {
-        return new TopicKeeper(
+    private TopicProvisioner keeper(Admin admin) {
+        return new TopicProvisioner(
                 admin, config.kafka().bootstrapServers(), config.topics().autoCreate());
     }
 
     /** Registers a resource for closing. If the router is already closed, closes the resource and throws. */
-    private <T> T open(T resource, Consumer<T> close) {
-        synchronized (opened) {
+    private <T> T register(T resource, Consumer<T> close) {
+        synchronized (closeActions) {
             if (closing.getCount() > 0) {
-                opened.addLast(() -> close.accept(resource));
+                closeActions.addLast(() -> close.accept(resource));
                 return resource;
             }
         }

@@ -24,17 +24,18 @@ final class RouterState {
     }
 
     /** Moves from {@code NEW} to {@code STARTING}; throws in any other state. */
-    synchronized void begin() {
+    synchronized void start() {
         if (health.state() != State.NEW) {
             throw new IllegalStateException("a router can be started only once; its state is " + health.state());
         }
-        become(State.STARTING, "");
+        transitionTo(State.STARTING, "");
     }
 
     /** Ignored once the router has stopped. A failed router can only become {@code STOPPED}. */
-    synchronized void become(State next, String detail) {
-        boolean hasEnded = health.state() == State.STOPPED || (health.state() == State.FAILED && next != State.STOPPED);
-        if (hasEnded) {
+    synchronized void transitionTo(State next, String detail) {
+        boolean isTerminal =
+                health.state() == State.STOPPED || (health.state() == State.FAILED && next != State.STOPPED);
+        if (isTerminal) {
             return;
         }
         if (health.state() != next) {

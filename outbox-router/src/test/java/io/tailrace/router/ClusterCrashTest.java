@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.History;
+import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,9 +37,9 @@ class ClusterCrashTest {
     private static final int KILLS = Integer.getInteger("tailrace.crash.kills", 2);
 
     /** Additional broker settings for experiments, as {@code name=value,…}. */
-    private static final String BROKER = System.getProperty("tailrace.crash.broker", "");
+    private static final String BROKER_SETTINGS = System.getProperty("tailrace.crash.broker", "");
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     /** The minimum number of rows written before each kill. */
     private static final int ROWS = 4_000;
 
@@ -55,32 +55,33 @@ class ClusterCrashTest {
     void noEventIsLostOrDuplicatedWhenBrokerAndRouterAreKilled() {
         long seed = System.nanoTime();
         Random random = new Random(seed);
-        List<History.Row> rows = new ArrayList<>();
+        List<CommitHistory.Row> rows = new ArrayList<>();
         ChildJvm router = null;
         try (BrokerProcess broker = BrokerProcess.start(directory.resolve("broker"), settings())) {
-            router = router(broker);
+            router = startRouter(broker);
             awaitTopics(broker);
             for (int kill = 0; kill < KILLS; kill++) {
                 int before = rows.size();
                 ChildJvm running = router;
                 // An idle router has no transaction, so keep writing until it is suspended inside one.
-                AtomicBoolean caught = new AtomicBoolean();
-                CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(broker, random, rows, caught));
+                AtomicBoolean suspended = new AtomicBoolean();
+                CompletableFuture<Void> writing =
+                        CompletableFuture.runAsync(() -> write(broker, random, rows, suspended));
                 try {
-                    stopWithAnOpenTransaction(broker, running, before + random.nextInt(ROWS / 2));
+                    suspendInTransaction(broker, running, before + random.nextInt(ROWS / 2));
                 } finally {
-                    caught.set(true);
+                    suspended.set(true);
                 }
                 writing.join();
                 CompletableFuture<Void> killing = CompletableFuture.runAsync(running::kill);
                 broker.kill();
                 killing.join();
                 broker.start();
-                router = router(broker);
+                router = startRouter(broker);
                 List<ConsumerRecord<byte[], byte[]>> routed =
-                        TopicReader.on(broker.bootstrapServers()).awaitCount(rows.size(), PATIENCE, DESTINATION);
-                History.Findings findings = History.of(rows).compare(routed, ClusterCrashTest::id);
-                assertThat(findings.clean())
+                        TopicReader.on(broker.bootstrapServers()).awaitCount(rows.size(), TIMEOUT, DESTINATION);
+                CommitHistory.Findings findings = CommitHistory.of(rows).compare(routed, ClusterCrashTest::id);
+                assertThat(findings.isClean())
                         .as("kill %d, seed %d, %s", kill, seed, findings)
                         .isTrue();
             }
@@ -92,15 +93,15 @@ class ClusterCrashTest {
     }
 
     /** Suspends the router process at a moment when it has uncommitted records on the broker. */
-    private static void stopWithAnOpenTransaction(BrokerProcess broker, ChildJvm router, int visible) {
+    private static void suspendInTransaction(BrokerProcess broker, ChildJvm router, int visible) {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
-            await().atMost(PATIENCE).until(() -> end(admin, IsolationLevel.READ_COMMITTED) >= visible);
+            await().atMost(TIMEOUT).until(() -> endOffsetSum(admin, IsolationLevel.READ_COMMITTED) >= visible);
             await("a transaction of the router is open")
                     .pollInterval(Duration.ofMillis(1))
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> {
                         router.pause();
-                        if (isOpen(admin)) {
+                        if (hasOpenTransaction(admin)) {
                             return true;
                         }
                         router.resume();
@@ -109,43 +110,44 @@ class ClusterCrashTest {
         }
     }
 
-    private static boolean isOpen(Admin admin) {
-        return end(admin, IsolationLevel.READ_UNCOMMITTED) > end(admin, IsolationLevel.READ_COMMITTED);
+    private static boolean hasOpenTransaction(Admin admin) {
+        return endOffsetSum(admin, IsolationLevel.READ_UNCOMMITTED)
+                > endOffsetSum(admin, IsolationLevel.READ_COMMITTED);
     }
 
     /** Returns the sum of the destination's end offsets; 0 if the topic does not exist yet. */
-    private static long end(Admin admin, IsolationLevel isolation) {
+    private static long endOffsetSum(Admin admin, IsolationLevel isolation) {
         try {
             if (!admin.listTopics().names().get().contains(DESTINATION)) {
                 return 0;
             }
-            Map<TopicPartition, OffsetSpec> latest = IntStream.range(0, RouterChild.PARTITIONS)
+            Map<TopicPartition, OffsetSpec> latest = IntStream.range(0, TestRouters.PARTITIONS)
                     .mapToObj(partition -> new TopicPartition(DESTINATION, partition))
                     .collect(Collectors.toMap(Function.identity(), partition -> OffsetSpec.latest()));
             return admin.listOffsets(latest, new ListOffsetsOptions(isolation)).all().get().values().stream()
                     .mapToLong(end -> end.offset())
                     .sum();
-        } catch (ExecutionException | InterruptedException failed) {
-            throw new AssertionError(failed);
+        } catch (ExecutionException | InterruptedException e) {
+            throw new AssertionError(e);
         }
     }
 
-    private static void write(BrokerProcess broker, Random random, List<History.Row> rows, AtomicBoolean enough) {
-        try (RawTopics raw = new RawTopics(broker.bootstrapServers(), NAMESPACE)) {
-            int least = rows.size() + ROWS;
-            while (rows.size() < least || !enough.get()) {
+    private static void write(BrokerProcess broker, Random random, List<CommitHistory.Row> rows, AtomicBoolean stop) {
+        try (RouterInputWriter raw = new RouterInputWriter(broker.bootstrapServers(), NAMESPACE)) {
+            int minRows = rows.size() + ROWS;
+            while (rows.size() < minRows || !stop.get()) {
                 int start = rows.size();
-                raw.commit(() -> IntStream.range(start, start + 200).forEach(i -> {
+                raw.inTransaction(() -> IntStream.range(start, start + 200).forEach(i -> {
                     String key = "k" + random.nextInt(50);
                     raw.event("e" + i, "sales.order-placed", key);
-                    rows.add(new History.Row("e" + i, key));
+                    rows.add(new CommitHistory.Row("e" + i, key));
                 }));
             }
         }
     }
 
-    private ChildJvm router(BrokerProcess broker) {
-        return ChildJvm.of(RouterChild.class)
+    private ChildJvm startRouter(BrokerProcess broker) {
+        return ChildJvm.of(TestRouters.class)
                 .arguments(
                         NAMESPACE,
                         broker.bootstrapServers(),
@@ -155,7 +157,7 @@ class ClusterCrashTest {
 
     private static void awaitTopics(BrokerProcess broker) {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
-            await().atMost(PATIENCE).until(() -> {
+            await().atMost(TIMEOUT).until(() -> {
                 var names = admin.listTopics().names().get();
                 return names.contains(NAMESPACE + ".commands.dlq") && names.contains(NAMESPACE + ".raw.events");
             });
@@ -163,7 +165,8 @@ class ClusterCrashTest {
     }
 
     private static Map<String, String> settings() {
-        return BROKER.lines()
+        return BROKER_SETTINGS
+                .lines()
                 .flatMap(line -> java.util.Arrays.stream(line.split(",")))
                 .filter(setting -> !setting.isBlank())
                 .collect(Collectors.toMap(

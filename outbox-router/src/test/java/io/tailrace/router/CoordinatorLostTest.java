@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.contract.Health;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.History;
+import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class CoordinatorLostTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     private static final String NS = "coordinated";
 
@@ -41,34 +41,34 @@ class CoordinatorLostTest {
     @Test
     @Tag("ci")
     void resumesAfterCoordinatorOutageWithoutUsingAttempts() throws Exception {
-        List<History.Row> rows = new ArrayList<>();
-        try (EmbeddedBroker ofRows = EmbeddedBroker.builder().start()) {
-            String servers = ofRows.bootstrapServers();
+        List<CommitHistory.Row> rows = new ArrayList<>();
+        try (EmbeddedBroker dataBroker = EmbeddedBroker.builder().start()) {
+            String servers = dataBroker.bootstrapServers();
             // Topics created now are placed on the first broker.
             createDestination(servers);
-            try (OutboxRouter router = RouterChild.router(NS, servers, state)) {
+            try (OutboxRouter router = TestRouters.router(NS, servers, state)) {
                 router.start();
                 awaitReady(router);
                 write(servers, rows);
                 awaitDelivered(servers, rows);
             }
-            try (EmbeddedBroker ofCoordinators =
-                    EmbeddedBroker.builder().joining(ofRows).start()) {
+            try (EmbeddedBroker coordinatorBroker =
+                    EmbeddedBroker.builder().joining(dataBroker).start()) {
                 moveCoordinators(servers);
-                try (OutboxRouter router = RouterChild.router(NS, servers, state)) {
+                try (OutboxRouter router = TestRouters.router(NS, servers, state)) {
                     router.start();
                     awaitReady(router);
                     write(servers, rows);
                     awaitDelivered(servers, rows);
 
-                    ofCoordinators.stop();
+                    coordinatorBroker.stop();
                     write(servers, rows);
-                    await().atMost(PATIENCE)
+                    await().atMost(TIMEOUT)
                             .until(() ->
                                     router.health().detail().contains("the coordinator of group " + NS + ".router"));
                     assertThat(router.health().state()).isEqualTo(Health.State.WAITING);
-                    await().pollDelay(RouterChild.RETRY.cap()).atMost(PATIENCE).until(() -> true);
-                    ofCoordinators.start();
+                    await().pollDelay(TestRouters.RETRY.cap()).atMost(TIMEOUT).until(() -> true);
+                    coordinatorBroker.start();
 
                     write(servers, rows);
                     awaitDelivered(servers, rows);
@@ -81,12 +81,12 @@ class CoordinatorLostTest {
         }
     }
 
-    private static void write(String servers, List<History.Row> rows) {
-        try (RawTopics raw = RawTopics.plain(servers, NS)) {
+    private static void write(String servers, List<CommitHistory.Row> rows) {
+        try (RouterInputWriter raw = RouterInputWriter.nonTransactional(servers, NS)) {
             for (int i = 0; i < 100; i++) {
                 String id = "e" + rows.size();
                 raw.event(id, "sales.order-placed", "k" + i % 10);
-                rows.add(new History.Row(id, "k" + i % 10));
+                rows.add(new CommitHistory.Row(id, "k" + i % 10));
             }
         }
     }
@@ -96,17 +96,16 @@ class CoordinatorLostTest {
             admin.createTopics(List.of(new NewTopic(NS + ".events.sales", 3, (short) 1)))
                     .all()
                     .get();
-            await().atMost(PATIENCE)
-                    .until(() -> admin.listTopics().names().get().contains(NS + ".events.sales"));
+            await().atMost(TIMEOUT).until(() -> admin.listTopics().names().get().contains(NS + ".events.sales"));
         }
     }
 
-    private static void awaitDelivered(String servers, List<History.Row> rows) {
+    private static void awaitDelivered(String servers, List<CommitHistory.Row> rows) {
         String topic = NS + ".events.sales";
         TopicReader reader = TopicReader.on(servers);
-        History.of(rows)
+        CommitHistory.of(rows)
                 .compare(
-                        reader.awaitCount(rows.size(), PATIENCE, topic),
+                        reader.awaitCount(rows.size(), TIMEOUT, topic),
                         record -> String.valueOf(TopicReader.header(record, "ce_id")))
                 .assertClean();
     }
@@ -119,7 +118,7 @@ class CoordinatorLostTest {
                 moves.put(each, Optional.of(new NewPartitionReassignment(List.of(2))));
             }
             admin.alterPartitionReassignments(moves).all().get();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> partitions(admin, topics, 2).size() == moves.size()
                             && admin.listPartitionReassignments()
                                     .reassignments()
@@ -142,6 +141,6 @@ class CoordinatorLostTest {
     }
 
     private static void awaitReady(OutboxRouter router) {
-        await().atMost(PATIENCE).until(() -> router.health().isReady());
+        await().atMost(TIMEOUT).until(() -> router.health().isReady());
     }
 }

@@ -11,7 +11,7 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.History;
+import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class OutboxRouterTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir(cleanup = CleanupMode.ALWAYS)
     Path state;
@@ -50,36 +50,40 @@ class OutboxRouterTest {
         String ns = stack.namespace();
         // Long enough for a busy machine to route all other rows before the retry.
         RetryPolicy slow = new RetryPolicy(Duration.ofSeconds(5), Duration.ofSeconds(10), 2);
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state, slow, true);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state, slow, true);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
             Instant due = Instant.now().plusMillis(1_500);
-            List<History.Row> rows = new ArrayList<>(List.of(new History.Row("first", null)));
-            raw.commit(() -> raw.event("first", "sales.order-placed", null));
+            List<CommitHistory.Row> rows = new ArrayList<>(List.of(new CommitHistory.Row("first", null)));
+            raw.inTransaction(() -> raw.event("first", "sales.order-placed", null));
             awaitCount(stack, 1, ns + ".events.sales");
-            raw.commit(() -> {
+            raw.inTransaction(() -> {
                 raw.event("poison", "stock.counted", "k0");
                 raw.command("scheduled", "k0", due);
                 raw.command("at-once", "k0", Instant.EPOCH);
                 for (int i = 0; i < 500; i++) {
                     String key = "k" + i % 20;
                     raw.event("e" + i, "sales.order-placed", key);
-                    rows.add(new History.Row("e" + i, key));
+                    rows.add(new CommitHistory.Row("e" + i, key));
                 }
             });
 
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, 501, ns + ".events.sales");
-            History.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
+            CommitHistory.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
 
             List<ConsumerRecord<byte[], byte[]>> dead = awaitCount(stack, 1, ns + ".events.dlq");
             assertThat(ids(dead)).containsExactly("poison");
             assertThat(TopicReader.header(dead.get(0), "tailrace-reason")).isEqualTo("no-route");
             // Rows of the blocked key are delivered after the dead letter, and all others before it.
-            long death = dead.get(0).timestamp();
-            assertThat(times(routed, key -> key.equals("k0"))).hasSize(25).allMatch(time -> time >= death);
-            assertThat(times(routed, key -> !key.equals("k0"))).hasSize(476).allMatch(time -> time < death);
+            long deadLetterTime = dead.get(0).timestamp();
+            assertThat(timestamps(routed, key -> key.equals("k0")))
+                    .hasSize(25)
+                    .allMatch(time -> time >= deadLetterTime);
+            assertThat(timestamps(routed, key -> !key.equals("k0")))
+                    .hasSize(476)
+                    .allMatch(time -> time < deadLetterTime);
 
             List<ConsumerRecord<byte[], byte[]>> commands = awaitCount(stack, 2, ns + ".commands");
             assertThat(ids(commands)).containsExactlyInAnyOrder("at-once", "scheduled");
@@ -96,23 +100,23 @@ class OutboxRouterTest {
         String ns = stack.namespace();
         long seed = System.nanoTime();
         Random random = new Random(seed);
-        List<History.Row> rows = new ArrayList<>();
+        List<CommitHistory.Row> rows = new ArrayList<>();
         int written = 0;
-        ChildJvm child = child(stack);
-        try (RawTopics raw = new RawTopics(stack.bootstrapServers(), awaitTopics(stack))) {
+        ChildJvm child = startRouterProcess(stack);
+        try (RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), awaitTopics(stack))) {
             for (int kill = 0; kill < 3; kill++) {
                 child.kill();
                 // Write a backlog while the router is down, so that the next kill interrupts processing.
                 int visible = rows.size();
                 written += writeRows(raw, random, rows, written);
-                child = child(stack);
+                child = startRouterProcess(stack);
                 awaitCount(stack, visible + 200, ns + ".events.sales");
             }
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, rows.size(), ns + ".events.sales");
             int dead = written - rows.size();
             awaitCount(stack, dead, ns + ".events.dlq");
-            History.Findings findings = History.of(rows).compare(routed, OutboxRouterTest::id);
-            assertThat(findings.clean()).as("seed %d, %s", seed, findings).isTrue();
+            CommitHistory.Findings findings = CommitHistory.of(rows).compare(routed, OutboxRouterTest::id);
+            assertThat(findings.isClean()).as("seed %d, %s", seed, findings).isTrue();
             assertThat(stack.reader().read(ns + ".events.dlq")).hasSize(dead);
         } finally {
             child.close();
@@ -120,16 +124,16 @@ class OutboxRouterTest {
     }
 
     /** Writes 400 events per transaction. About one in 200 has no route. */
-    private static int writeRows(RawTopics raw, Random random, List<History.Row> rows, int first) {
+    private static int writeRows(RouterInputWriter raw, Random random, List<CommitHistory.Row> rows, int first) {
         int count = 8_000;
         for (int from = first; from < first + count; from += 400) {
             int start = from;
-            raw.commit(() -> IntStream.range(start, start + 400).forEach(i -> {
+            raw.inTransaction(() -> IntStream.range(start, start + 400).forEach(i -> {
                 String key = "k" + random.nextInt(50);
                 boolean isPoison = random.nextInt(200) == 0;
                 raw.event("e" + i, isPoison ? "stock.counted" : "sales.order-placed", key);
                 if (!isPoison) {
-                    rows.add(new History.Row("e" + i, key));
+                    rows.add(new CommitHistory.Row("e" + i, key));
                 }
             }));
         }
@@ -139,22 +143,22 @@ class OutboxRouterTest {
     @Test
     void missingDestinationBlocksOnlyItsRowsAndAppearsInHealth(Stack stack) throws Exception {
         String ns = stack.namespace();
-        try (OutboxRouter first = RouterChild.router(ns, stack.bootstrapServers(), state)) {
+        try (OutboxRouter first = TestRouters.router(ns, stack.bootstrapServers(), state)) {
             first.start();
         }
         stack.createTopic("events.billing", 3);
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state, RouterChild.RETRY, false);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state, TestRouters.RETRY, false);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            raw.commit(() -> IntStream.range(0, 20).forEach(i -> {
+            raw.inTransaction(() -> IntStream.range(0, 20).forEach(i -> {
                 raw.event("s" + i, "sales.order-placed", "k" + i % 4);
                 raw.event("b" + i, "billing.invoice-sent", "j" + i % 4);
                 raw.event("u" + i, "sales.order-placed", null);
             }));
             awaitCount(stack, 20, ns + ".events.billing");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(router.health().detail())
                             .contains(ns + ".events.sales is MISSING")
                             .doesNotContain("billing"));
@@ -162,38 +166,38 @@ class OutboxRouterTest {
 
             stack.createTopic("events.sales", 3);
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, 40, ns + ".events.sales");
-            List<History.Row> rows = new ArrayList<>();
+            List<CommitHistory.Row> rows = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
-                rows.add(new History.Row("s" + i, "k" + i % 4));
-                rows.add(new History.Row("u" + i, null));
+                rows.add(new CommitHistory.Row("s" + i, "k" + i % 4));
+                rows.add(new CommitHistory.Row("u" + i, null));
             }
-            History.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
+            CommitHistory.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
             assertThat(stack.reader().read(ns + ".events.dlq")).isEmpty();
             awaitReady(router);
 
             try (Admin admin = stack.admin()) {
                 admin.deleteTopics(List.of(ns + ".events.billing")).all().get();
             }
-            await().atMost(PATIENCE).until(() -> router.health().detail().contains(ns + ".events.billing is MISSING"));
+            await().atMost(TIMEOUT).until(() -> router.health().detail().contains(ns + ".events.billing is MISSING"));
         }
     }
 
     @Test
     void collidingTopicNameBlocksOnlyItsRows(Stack stack) {
         String ns = stack.namespace();
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            raw.commit(() -> raw.event("dotted", "names.a.b", null));
+            raw.inTransaction(() -> raw.event("dotted", "names.a.b", null));
             awaitCount(stack, 1, ns + ".names.a.b");
-            raw.commit(() -> raw.event("underscored", "names.a_b", null));
-            await().atMost(PATIENCE)
+            raw.inTransaction(() -> raw.event("underscored", "names.a_b", null));
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(router.health().detail())
                             .contains(ns + ".names.a_b is FORBIDDEN")
                             .contains("collides"));
-            raw.commit(() -> raw.event("after", "sales.order-placed", null));
+            raw.inTransaction(() -> raw.event("after", "sales.order-placed", null));
             awaitCount(stack, 1, ns + ".events.sales");
             assertThat(stack.reader().read(ns + ".events.dlq")).isEmpty();
         }
@@ -202,15 +206,15 @@ class OutboxRouterTest {
     @Test
     void omitsPayloadOfRowAboveRouterSizeLimit(Stack stack) throws Exception {
         String ns = stack.namespace();
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
             // Simulate an engine that was restarted with a higher limit before the router.
-            raise(stack, ns + ".raw.events", ns + ".raw.commands");
+            raiseMaxMessageBytes(stack, ns + ".raw.events", ns + ".raw.commands");
             String large = "x".repeat(3 << 20);
-            raw.commit(() -> {
+            raw.inTransaction(() -> {
                 raw.event("large", "sales.order-placed", "k", large);
                 raw.event("after", "sales.order-placed", "k");
                 raw.command("command", "k", Instant.EPOCH, large);
@@ -233,7 +237,7 @@ class OutboxRouterTest {
         }
     }
 
-    private static void raise(Stack stack, String... topics) throws Exception {
+    private static void raiseMaxMessageBytes(Stack stack, String... topics) throws Exception {
         ConfigEntry entry = new ConfigEntry("max.message.bytes", Integer.toString(8 << 20));
         Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
         for (String topic : topics) {
@@ -249,32 +253,32 @@ class OutboxRouterTest {
     @Test
     void recoversFromLongBrokerOutageWithoutUsingAttempts(Stack stack) throws Exception {
         String ns = stack.namespace();
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router) {
             awaitReady(router);
-            List<History.Row> rows = new ArrayList<>();
-            try (RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
-                raw.commit(() -> IntStream.range(0, 300).forEach(i -> {
+            List<CommitHistory.Row> rows = new ArrayList<>();
+            try (RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
+                raw.inTransaction(() -> IntStream.range(0, 300).forEach(i -> {
                     raw.event("e" + i, "sales.order-placed", "k" + i % 10);
-                    rows.add(new History.Row("e" + i, "k" + i % 10));
+                    rows.add(new CommitHistory.Row("e" + i, "k" + i % 10));
                 }));
             }
             awaitCount(stack, 1, ns + ".events.sales");
             stack.kafka().stop();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(router.health().state()).isEqualTo(Health.State.WAITING));
-            Instant longerThanTheBudget = Instant.now().plus(RouterChild.RETRY.cap());
-            await().atMost(PATIENCE).until(() -> Instant.now().isAfter(longerThanTheBudget));
+            Instant outageEnd = Instant.now().plus(TestRouters.RETRY.cap());
+            await().atMost(TIMEOUT).until(() -> Instant.now().isAfter(outageEnd));
             stack.kafka().start();
-            try (RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
-                raw.commit(() -> {
+            try (RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
+                raw.inTransaction(() -> {
                     raw.event("after", "sales.order-placed", "k0");
-                    rows.add(new History.Row("after", "k0"));
+                    rows.add(new CommitHistory.Row("after", "k0"));
                 });
             }
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, rows.size(), ns + ".events.sales");
-            History.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
+            CommitHistory.of(rows).compare(routed, OutboxRouterTest::id).assertClean();
             assertThat(stack.reader().read(ns + ".events.dlq")).isEmpty();
             assertThat(stack.reader().read(ns + ".events.retry")).isEmpty();
         }
@@ -283,18 +287,18 @@ class OutboxRouterTest {
     @Test
     void idleRouterCommitsNothing(Stack stack) throws Exception {
         String ns = stack.namespace();
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns);
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns);
                 Admin admin = stack.admin()) {
             awaitReady(router);
-            raw.commit(() -> {
+            raw.inTransaction(() -> {
                 raw.event("a", "sales.order-placed", "k");
                 raw.command("in an hour", "k", Instant.now().plusSeconds(3600));
             });
             awaitCount(stack, 1, ns + ".events.sales");
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 long before = committedOffsets(admin);
                 Instant later = Instant.now().plusMillis(500);
                 await().until(() -> Instant.now().isAfter(later));
@@ -320,7 +324,7 @@ class OutboxRouterTest {
     @Test
     void refusesToStartWithDeletedOffsetAndNamesPartition(Stack stack) throws Exception {
         String ns = stack.namespace();
-        try (OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state)) {
+        try (OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state)) {
             router.start();
             awaitReady(router);
         }
@@ -335,7 +339,7 @@ class OutboxRouterTest {
                     .all()
                     .get();
         }
-        try (OutboxRouter again = RouterChild.router(ns, stack.bootstrapServers(), state)) {
+        try (OutboxRouter again = TestRouters.router(ns, stack.bootstrapServers(), state)) {
             assertThatThrownBy(again::start)
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("no offset for " + ns + ".raw.events-1")
@@ -344,15 +348,15 @@ class OutboxRouterTest {
         }
     }
 
-    private ChildJvm child(Stack stack) {
-        return ChildJvm.of(RouterChild.class)
+    private ChildJvm startRouterProcess(Stack stack) {
+        return ChildJvm.of(TestRouters.class)
                 .arguments(stack.namespace(), stack.bootstrapServers(), state.toString())
                 .start();
     }
 
     /** Waits until the router has created the raw topics, because no engine runs here. */
     private static String awaitTopics(Stack stack) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> stack.topics().contains(stack.namespace() + ".commands.dlq")
                         && stack.topics().contains(stack.namespace() + ".raw.events"));
         return stack.namespace();
@@ -360,17 +364,17 @@ class OutboxRouterTest {
 
     /** Waits for the topic first, because destinations are created on first use. */
     private static List<ConsumerRecord<byte[], byte[]>> awaitCount(Stack stack, int count, String topic) {
-        await().atMost(PATIENCE).until(() -> stack.topics().contains(topic));
-        return stack.reader().awaitCount(count, PATIENCE, topic);
+        await().atMost(TIMEOUT).until(() -> stack.topics().contains(topic));
+        return stack.reader().awaitCount(count, TIMEOUT, topic);
     }
 
     private static void awaitReady(OutboxRouter router) {
-        await().atMost(PATIENCE).until(() -> router.health().isReady());
+        await().atMost(TIMEOUT).until(() -> router.health().isReady());
     }
 
-    private static List<Long> times(List<ConsumerRecord<byte[], byte[]>> records, Predicate<String> ofKey) {
+    private static List<Long> timestamps(List<ConsumerRecord<byte[], byte[]>> records, Predicate<String> keyFilter) {
         return records.stream()
-                .filter(record -> ofKey.test(String.valueOf(TopicReader.text(record.key()))))
+                .filter(record -> keyFilter.test(String.valueOf(TopicReader.text(record.key()))))
                 .map(ConsumerRecord::timestamp)
                 .toList();
     }

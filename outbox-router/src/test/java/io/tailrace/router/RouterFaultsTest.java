@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class RouterFaultsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir(cleanup = CleanupMode.ALWAYS)
     Path state;
@@ -46,33 +46,35 @@ class RouterFaultsTest {
     void recordRejectedByBrokerBecomesDeadLetter(Stack stack) {
         String ns = stack.namespace();
         int limit = 500_000;
-        String refusing = stack.createTopic(
+        String limitedTopic = stack.createTopic(
                 "events.billing",
                 3,
                 Map.of("max.message.bytes", Integer.toString(limit), "compression.type", "snappy"));
-        OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state);
+        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
         router.start();
         try (router;
-                RawTopics raw = new RawTopics(stack.bootstrapServers(), ns)) {
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            raw.commit(() -> raw.event("healthy", "billing.invoice-sent", "k0", "x"));
+            raw.inTransaction(() -> raw.event("healthy", "billing.invoice-sent", "k0", "x"));
             ConsumerRecord<byte[], byte[]> small =
-                    stack.reader().awaitCount(1, PATIENCE, refusing).get(0);
-            int rest = WireSize.of(Bytes.of(small.key()), Bytes.of(small.value()), KafkaHeaders.from(small.headers()));
-            raw.commit(() -> {
-                raw.event("refused", "billing.invoice-sent", "k0", incompressible(limit - rest - 10));
+                    stack.reader().awaitCount(1, TIMEOUT, limitedTopic).get(0);
+            int overhead = WireSize.of(
+                    Bytes.of(small.key()), Bytes.of(small.value()), KafkaHeaders.fromKafka(small.headers()));
+            raw.inTransaction(() -> {
+                raw.event("refused", "billing.invoice-sent", "k0", incompressible(limit - overhead - 10));
                 for (int i = 0; i < 20; i++) {
                     raw.event("after" + i, "sales.order-placed", "k" + i);
                 }
             });
             ConsumerRecord<byte[], byte[]> dead =
-                    stack.reader().awaitCount(1, PATIENCE, ns + ".events.dlq").get(0);
+                    stack.reader().awaitCount(1, TIMEOUT, ns + ".events.dlq").get(0);
             assertThat(TopicReader.headers(dead))
                     .containsEntry("ce_id", "refused")
                     .containsEntry("tailrace-reason", "too-large");
-            assertThat(TopicReader.header(dead, "tailrace-error-message")).contains(refusing + " refused the record");
-            await().atMost(PATIENCE).until(() -> stack.topics().contains(ns + ".events.sales"));
-            stack.reader().awaitCount(20, PATIENCE, ns + ".events.sales");
+            assertThat(TopicReader.header(dead, "tailrace-error-message"))
+                    .contains(limitedTopic + " refused the record");
+            await().atMost(TIMEOUT).until(() -> stack.topics().contains(ns + ".events.sales"));
+            stack.reader().awaitCount(20, TIMEOUT, ns + ".events.sales");
             awaitReady(router);
         }
     }
@@ -92,18 +94,18 @@ class RouterFaultsTest {
         Path another = state.resolve(ns + ".router").resolve("0_1");
         Path mark = Files.createFile(task.resolve("mark"));
         Path mark2 = Files.createFile(another.resolve("mark"));
-        Instant young = Instant.now().minus(1, ChronoUnit.HOURS).truncatedTo(ChronoUnit.SECONDS);
-        Files.setLastModifiedTime(task, FileTime.from(young.minus(6, ChronoUnit.DAYS)));
-        Files.setLastModifiedTime(another, FileTime.from(young));
+        Instant recent = Instant.now().minus(1, ChronoUnit.HOURS).truncatedTo(ChronoUnit.SECONDS);
+        Files.setLastModifiedTime(task, FileTime.from(recent.minus(6, ChronoUnit.DAYS)));
+        Files.setLastModifiedTime(another, FileTime.from(recent));
         // A start also opens the stores of other instances' tasks, but must not reset their age.
         Path foreign = copy(another, another.resolveSibling("0_9"));
-        Files.setLastModifiedTime(foreign, FileTime.from(young));
+        Files.setLastModifiedTime(foreign, FileTime.from(recent));
 
         runOnce(stack, ns);
 
         assertThat(mark).doesNotExist();
         assertThat(mark2).exists();
-        assertThat(Files.getLastModifiedTime(foreign).toInstant()).isEqualTo(young);
+        assertThat(Files.getLastModifiedTime(foreign).toInstant()).isEqualTo(recent);
     }
 
     private static Path copy(Path from, Path to) throws IOException {
@@ -116,7 +118,7 @@ class RouterFaultsTest {
     }
 
     private void runOnce(Stack stack, String ns) {
-        try (OutboxRouter router = RouterChild.router(ns, stack.bootstrapServers(), state)) {
+        try (OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state)) {
             router.start();
             awaitReady(router);
         }
@@ -125,24 +127,24 @@ class RouterFaultsTest {
     @Test
     void invalidSettingsRefuseStartAndLeaveNoThreads(Stack stack) throws Exception {
         TailraceConfig config =
-                RouterChild.config(stack.namespace(), stack.bootstrapServers(), state, RouterChild.RETRY, true);
-        assertRefused(config.with(of(config.router(), state, "eu 1")), "eu 1");
+                TestRouters.config(stack.namespace(), stack.bootstrapServers(), state, TestRouters.RETRY, true);
+        assertRefused(config.with(routerConfig(config.router(), state, "eu 1")), "eu 1");
         Path file = Files.createFile(state.resolve("file"));
-        assertRefused(config.with(of(config.router(), file, "eu-1")), "router.state-directory");
+        assertRefused(config.with(routerConfig(config.router(), file, "eu-1")), "router.state-directory");
     }
 
-    private static void assertRefused(TailraceConfig config, String culprit) {
+    private static void assertRefused(TailraceConfig config, String expectedMessage) {
         try (OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC())) {
-            assertThatThrownBy(router::start).isInstanceOf(StartRefused.class).hasMessageContaining(culprit);
+            assertThatThrownBy(router::start).isInstanceOf(StartRefused.class).hasMessageContaining(expectedMessage);
             assertThat(router.health().state()).isEqualTo(Health.State.FAILED);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                             .extracting(Thread::getName)
                             .noneMatch(name -> name.startsWith("tailrace-router")));
         }
     }
 
-    private static RouterConfig of(RouterConfig router, Path directory, String instance) {
+    private static RouterConfig routerConfig(RouterConfig router, Path directory, String instance) {
         return new RouterConfig(
                 router.routes(),
                 router.retry(),
@@ -154,6 +156,6 @@ class RouterFaultsTest {
     }
 
     private static void awaitReady(OutboxRouter router) {
-        await().atMost(PATIENCE).until(() -> router.health().isReady());
+        await().atMost(TIMEOUT).until(() -> router.health().isReady());
     }
 }

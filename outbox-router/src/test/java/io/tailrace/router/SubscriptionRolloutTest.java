@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class SubscriptionRolloutTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String SUBSCRIPTION = "billing";
 
@@ -40,37 +40,37 @@ class SubscriptionRolloutTest {
                 with.start();
                 awaitReady(with);
                 awaitReady(without);
-                answersAreHeard(stack);
+                assertRepliesAreProcessed(stack);
                 without.close();
-                answersAreHeard(stack);
+                assertRepliesAreProcessed(stack);
                 try (OutboxRouter later = router(stack, "one", List.of())) {
                     later.start();
                     awaitReady(later);
                     awaitReady(with);
-                    answersAreHeard(stack);
+                    assertRepliesAreProcessed(stack);
                 }
             }
         }
     }
 
     /** Uses enough keys to reach the partitions of both routers. */
-    private void answersAreHeard(Stack stack) {
-        try (RawTopics raw = new RawTopics(stack.bootstrapServers(), stack.namespace())) {
-            raw.commit(() -> {
+    private void assertRepliesAreProcessed(Stack stack) {
+        try (RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), stack.namespace())) {
+            raw.inTransaction(() -> {
                 for (int i = 0; i < 12; i++) {
                     String id = "row" + written++;
-                    raw.dead(SUBSCRIPTION, id, id, 1, "1:" + written);
+                    raw.replyDead(SUBSCRIPTION, id, id, 1, "1:" + written);
                 }
             });
         }
-        stack.reader().awaitCount(written, PATIENCE, stack.namespace() + "." + SUBSCRIPTION + ".dlq");
+        stack.reader().awaitCount(written, TIMEOUT, stack.namespace() + "." + SUBSCRIPTION + ".dlq");
     }
 
     private OutboxRouter router(Stack stack, String instance, List<String> subscriptions) {
         TailraceConfig config =
-                RouterChild.config(stack.namespace(), stack.bootstrapServers(), state, RouterChild.RETRY, true);
+                TestRouters.config(stack.namespace(), stack.bootstrapServers(), state, TestRouters.RETRY, true);
         RouterConfig router = config.router();
-        RouterConfig own = new RouterConfig(
+        RouterConfig instanceConfig = new RouterConfig(
                 router.routes(),
                 router.retry(),
                 router.guarantee(),
@@ -78,7 +78,7 @@ class SubscriptionRolloutTest {
                 router.threads(),
                 state.resolve(instance),
                 instance);
-        TailraceConfig whole = new TailraceConfig(
+        TailraceConfig fullConfig = new TailraceConfig(
                 config.namespace(),
                 config.sources(),
                 // A static member keeps its partitions until its session ends, 45 s by default.
@@ -87,7 +87,7 @@ class SubscriptionRolloutTest {
                 config.topics(),
                 config.outbox(),
                 config.engine(),
-                own,
+                instanceConfig,
                 config.executor(),
                 subscriptions.stream()
                         .map(name -> new SubscriptionConfig(name, List.of("sales.*")))
@@ -95,10 +95,10 @@ class SubscriptionRolloutTest {
                 config.redact(),
                 config.retention(),
                 config.http());
-        return new OutboxRouter(whole, new SimpleMeterRegistry(), Clock.systemUTC());
+        return new OutboxRouter(fullConfig, new SimpleMeterRegistry(), Clock.systemUTC());
     }
 
     private static void awaitReady(OutboxRouter router) {
-        await().atMost(PATIENCE).until(() -> router.health().isReady());
+        await().atMost(TIMEOUT).until(() -> router.health().isReady());
     }
 }

@@ -22,13 +22,14 @@ public final class AdvisoryLocks {
      * Makes the server release the locks once the session has been idle for the given time. Call it before the first
      * lock.
      */
-    public static void expireAfter(Connection session, Duration idle) throws SQLException {
+    public static void expireAfter(Connection session, Duration idleTimeout) throws SQLException {
         Optional<PooledSession> pooled = PooledSession.of(session);
         if (pooled.isPresent()) {
             SessionSettings.run(
-                    pooled.get().lockHolder(), "SET LOCAL idle_in_transaction_session_timeout = " + idle.toMillis());
+                    pooled.get().lockHolder(),
+                    "SET LOCAL idle_in_transaction_session_timeout = " + idleTimeout.toMillis());
         } else {
-            SessionSettings.run(session, "SET idle_session_timeout = " + idle.toMillis());
+            SessionSettings.run(session, "SET idle_session_timeout = " + idleTimeout.toMillis());
         }
     }
 
@@ -40,10 +41,10 @@ public final class AdvisoryLocks {
         }
         Connection holder = pooled.get().lockHolder();
         SessionSettings.run(holder, "SAVEPOINT tailrace_lock");
-        boolean taken = call(holder, "pg_try_advisory_xact_lock", name);
+        boolean acquired = call(holder, "pg_try_advisory_xact_lock", name);
         // A query keeps its snapshot until the next statement. SET takes none.
-        SessionSettings.run(holder, taken ? "SET LOCAL lock_timeout = 0" : RELEASE_LAST);
-        return taken;
+        SessionSettings.run(holder, acquired ? "SET LOCAL lock_timeout = 0" : RELEASE_LAST);
+        return acquired;
     }
 
     /** Releases a lock, which must be the one taken last. */

@@ -28,12 +28,12 @@ public final class ConnectFailure extends SQLException {
 
     private static final long serialVersionUID = 1L;
 
-    private static final String REFUSED = "28000";
-    private static final String PASSWORD =
+    private static final String INVALID_AUTHORIZATION = "28000";
+    private static final String PASSWORD_FIX =
             "check source.user and source.password; a ${file:…} is read at each login, other values at a restart";
-    private static final String CLIENT_KEY =
+    private static final String CLIENT_KEY_FIX =
             "check source.sslcert, source.sslkey and source.sslpassword; a PEM key must be unencrypted PKCS#8 in a file of mode 0600";
-    private static final String DIRECT =
+    private static final String POOLER_FIX =
             "give the engine PostgreSQL's own address in source.host and source.port; the other parts may use the pooler";
 
     private final String reason;
@@ -45,7 +45,7 @@ public final class ConnectFailure extends SQLException {
     }
 
     /** Finds a connect failure in an error's cause chain. */
-    public static Optional<ConnectFailure> in(Throwable error) {
+    public static Optional<ConnectFailure> findIn(Throwable error) {
         return causes(error)
                 .filter(ConnectFailure.class::isInstance)
                 .map(ConnectFailure.class::cast)
@@ -70,54 +70,56 @@ public final class ConnectFailure extends SQLException {
     static ConnectFailure pooler(SourceConfig source, String evidence) {
         ConnectFailure failure = new ConnectFailure(
                 source,
-                "is a pooler that the engine cannot use: %s. Fix: %s".formatted(evidence, DIRECT),
-                REFUSED,
+                "is a pooler that the engine cannot use: %s. Fix: %s".formatted(evidence, POOLER_FIX),
+                INVALID_AUTHORIZATION,
                 null);
         failure.pooler = true;
         return failure;
     }
 
-    static ConnectFailure unusable(SourceConfig source, String why) {
-        return new ConnectFailure(source, "cannot be used: " + why, REFUSED, null);
+    static ConnectFailure unusable(SourceConfig source, String detail) {
+        return new ConnectFailure(source, "cannot be used: " + detail, INVALID_AUTHORIZATION, null);
     }
 
     static ConnectFailure refused(SourceConfig source, String user, SQLException error, String fix) {
         String state = Objects.requireNonNullElse(error.getSQLState(), "");
-        String who = fromServer(error) ? "refuses user " + user : "cannot be used";
+        String summary = fromServer(error) ? "refuses user " + user : "cannot be used";
         return new ConnectFailure(
                 source,
-                "%s: %s. Fix: %s".formatted(who, words(error), fix),
-                SqlStates.kindOf(state).orElse(null) == FailureKind.OPERATOR ? state : REFUSED,
+                "%s: %s. Fix: %s".formatted(summary, errorText(error), fix),
+                SqlStates.kindOf(state).orElse(null) == FailureKind.OPERATOR ? state : INVALID_AUTHORIZATION,
                 error);
     }
 
     static ConnectFailure of(SourceConfig source, String user, SQLException error) {
-        String words = words(error);
+        String errorText = errorText(error);
         String state = Objects.requireNonNullElse(error.getSQLState(), "08001");
-        if (words.contains("unsupported startup parameter: replication")) {
-            return pooler(source, words);
+        if (errorText.contains("unsupported startup parameter: replication")) {
+            return pooler(source, errorText);
         }
-        String fix = fromServer(error) ? fixForServer(state, words, source, user) : fixForDriver(state, words, error);
+        String fix = fromServer(error)
+                ? fixForServer(state, errorText, source, user)
+                : fixForDriver(state, errorText, error);
         if (fix != null) {
             return refused(source, user, error, fix);
         }
         String reason;
-        if (has(error, UnknownHostException.class)) {
+        if (hasCause(error, UnknownHostException.class)) {
             reason = "is not found: the name cannot be resolved. Check source.host and the name service";
         } else if (fromServer(error)) {
-            reason = "reports: " + words
+            reason = "reports: " + errorText
                     + (state.equals("53300") ? ". Fix: raise that limit, or lower executor.workers" : "");
         } else {
-            boolean silent = state.equals("08001")
-                    && (has(error, IOException.class) || says(error, "Connection attempt timed out."));
-            reason = silent ? "does not answer. Is it running?" : "did not complete the login: " + words;
+            boolean unreachable = state.equals("08001")
+                    && (hasCause(error, IOException.class) || hasMessage(error, "Connection attempt timed out."));
+            reason = unreachable ? "does not answer. Is it running?" : "did not complete the login: " + errorText;
         }
         return new ConnectFailure(source, reason, state, error);
     }
 
     /** Also matches message texts, because PgBouncer uses one SQLSTATE for all errors and does not translate them. */
-    private static @Nullable String fixForServer(String state, String words, SourceConfig source, String user) {
-        if (state.equals("3D000") || words.contains("no such database")) {
+    private static @Nullable String fixForServer(String state, String errorText, SourceConfig source, String user) {
+        if (state.equals("3D000") || errorText.contains("no such database")) {
             return "correct source.database, or create the database";
         }
         if (state.equals("42501")) {
@@ -127,19 +129,21 @@ public final class ConnectFailure extends SQLException {
         if (state.equals("55000")) {
             return "run ALTER DATABASE %s ALLOW_CONNECTIONS true".formatted(TableNames.quoted(source.database()));
         }
-        if (words.contains("pg_hba.conf") || words.contains("SSL required")) {
+        if (errorText.contains("pg_hba.conf") || errorText.contains("SSL required")) {
             return "allow this host, user and database in pg_hba.conf; if only TLS is allowed, set source.sslmode to require or higher";
         }
-        if (words.contains("certificate")) {
-            return CLIENT_KEY;
+        if (errorText.contains("certificate")) {
+            return CLIENT_KEY_FIX;
         }
-        if (state.equals("28P01") || words.contains("authentication failed") || words.contains("no such user")) {
-            return PASSWORD;
+        if (state.equals("28P01")
+                || errorText.contains("authentication failed")
+                || errorText.contains("no such user")) {
+            return PASSWORD_FIX;
         }
         if (state.startsWith("28")) {
             return "check source.user: the role must exist and have LOGIN";
         }
-        if (words.contains("unsupported startup parameter")) {
+        if (errorText.contains("unsupported startup parameter")) {
             return "remove it from source.properties, or add it to the pooler's ignore_startup_parameters";
         }
         return state.startsWith("42") || state.startsWith("22")
@@ -147,28 +151,29 @@ public final class ConnectFailure extends SQLException {
                 : null;
     }
 
-    private static @Nullable String fixForDriver(String state, String words, SQLException error) {
-        if (words.contains("PgjdbcHostnameVerifier")) {
+    private static @Nullable String fixForDriver(String state, String errorText, SQLException error) {
+        if (errorText.contains("PgjdbcHostnameVerifier")) {
             return "set source.host to a name in the server's certificate, or source.sslmode to verify-ca";
         }
-        if (words.matches(".*(SSL key|SSL certificate|private key|KeyManager|keystore).*")
-                || (has(error, SSLException.class) && words.matches(".*fatal alert: \\w*(certificate|unknown_ca).*"))) {
-            return CLIENT_KEY;
+        if (errorText.matches(".*(SSL key|SSL certificate|private key|KeyManager|keystore).*")
+                || (hasCause(error, SSLException.class)
+                        && errorText.matches(".*fatal alert: \\w*(certificate|unknown_ca).*"))) {
+            return CLIENT_KEY_FIX;
         }
-        if (has(error, CertificateException.class) || has(error, FileNotFoundException.class)) {
+        if (hasCause(error, CertificateException.class) || hasCause(error, FileNotFoundException.class)) {
             return "set source.sslrootcert to the PEM file of the authority that signed the server's certificate, which must not have expired";
         }
-        if (state.equals("08004") && says(error, "The server does not support SSL.")) {
+        if (state.equals("08004") && hasMessage(error, "The server does not support SSL.")) {
             return "turn on ssl in the server, or lower source.sslmode";
         }
-        if (state.equals("08004") && words.toLowerCase(Locale.ROOT).contains("passwor")) {
-            return PASSWORD;
+        if (state.equals("08004") && errorText.toLowerCase(Locale.ROOT).contains("passwor")) {
+            return PASSWORD_FIX;
         }
         boolean misconfigured = state.equals("08004")
-                || words.matches("Invalid \\w+ value.*")
+                || errorText.matches("Invalid \\w+ value.*")
                 || state.startsWith("22")
-                || has(error, GeneralSecurityException.class)
-                || has(error, ReflectiveOperationException.class);
+                || hasCause(error, GeneralSecurityException.class)
+                || hasCause(error, ReflectiveOperationException.class);
         return misconfigured ? "check source.password, source.properties and the source.ssl keys" : null;
     }
 
@@ -177,20 +182,20 @@ public final class ConnectFailure extends SQLException {
     }
 
     /** Compares the message with the driver's translation of an English text. */
-    private static boolean says(SQLException error, String english) {
+    private static boolean hasMessage(SQLException error, String english) {
         return GT.tr(english).equals(error.getMessage());
     }
 
-    private static boolean has(Throwable error, Class<? extends Throwable> type) {
+    private static boolean hasCause(Throwable error, Class<? extends Throwable> type) {
         return causes(error).anyMatch(type::isInstance);
     }
 
-    private static String words(Throwable error) {
+    private static String errorText(Throwable error) {
         return causes(error)
                 .map(Throwable::getMessage)
                 .filter(Objects::nonNull)
                 .map(message -> message.replaceAll("\\s+", " ").replaceFirst("\\.$", ""))
-                .reduce((said, more) -> said.contains(more) ? said : said + ": " + more)
+                .reduce((joined, next) -> joined.contains(next) ? joined : joined + ": " + next)
                 .orElse(error.toString());
     }
 

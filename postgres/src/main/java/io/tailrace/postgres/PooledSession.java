@@ -68,11 +68,13 @@ final class PooledSession implements InvocationHandler {
         if (!(result instanceof Statement statement)) {
             return result;
         }
-        return proxy(method.getReturnType(), (self, called, values) -> {
-            if (called.getName().startsWith("execute")) {
-                return execute(statement, called, values);
+        return proxy(method.getReturnType(), (self, statementMethod, values) -> {
+            if (statementMethod.getName().startsWith("execute")) {
+                return execute(statement, statementMethod, values);
             }
-            return called.getName().equals("getConnection") ? connection : delegate(self, statement, called, values);
+            return statementMethod.getName().equals("getConnection")
+                    ? connection
+                    : delegate(self, statement, statementMethod, values);
         });
     }
 
@@ -110,7 +112,7 @@ final class PooledSession implements InvocationHandler {
             if (holder != null) {
                 holder.rollback();
             }
-        } catch (SQLException lost) {
+        } catch (SQLException e) {
             // The connection is lost, so its locks are already released.
         }
     }
@@ -126,8 +128,8 @@ final class PooledSession implements InvocationHandler {
     private static @Nullable Object call(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
         try {
             return method.invoke(target, arguments);
-        } catch (InvocationTargetException thrown) {
-            throw thrown.getTargetException();
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class SessionSettings {
 
-    private static final List<String> ALWAYS = List.of(
+    private static final List<String> COMMON_SETTINGS = List.of(
             // Output formats and SQL parsing.
             "bytea_output=hex",
             "extra_float_digits=3",
@@ -32,7 +32,7 @@ public final class SessionSettings {
             "log_parameter_max_length_on_error=0");
 
     /** Handlers keep the application's planner settings, and do not write into a database that was made read-only. */
-    private static final List<String> WITHOUT_HANDLERS = List.of(
+    private static final List<String> NON_WORKER_SETTINGS = List.of(
             "default_transaction_read_only=off",
             "default_table_access_method=heap",
             // The executor's statements do not depend on these two; the results of a handler's SQL may.
@@ -47,23 +47,23 @@ public final class SessionSettings {
     private SessionSettings() {}
 
     /** Returns the statements for a session with a dedicated backend, separated by semicolons. */
-    public static String ofSession(Purpose purpose) {
+    public static String sessionSql(SessionPurpose purpose) {
         // With the default isolation the first query could wait for a serializable snapshot.
         return "BEGIN ISOLATION LEVEL READ COMMITTED; " + statements(purpose, false) + "; COMMIT";
     }
 
-    /** Applies {@link #ofSession}. */
-    public static void apply(Connection session, Purpose purpose) throws SQLException {
-        run(session, ofSession(purpose));
+    /** Applies {@link #sessionSql}. */
+    public static void apply(Connection session, SessionPurpose purpose) throws SQLException {
+        run(session, sessionSql(purpose));
     }
 
     /**
      * Returns the first statements of each transaction behind a pooler, where {@code default_transaction_*} would take
      * effect too late.
      */
-    static String ofTransaction(Purpose purpose, boolean standby) {
+    static String transactionSql(SessionPurpose purpose, boolean standby) {
         return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"
-                + (purpose == Purpose.WORKER || standby ? "; " : ", READ WRITE; ") + statements(purpose, true);
+                + (purpose == SessionPurpose.WORKER || standby ? "; " : ", READ WRITE; ") + statements(purpose, true);
     }
 
     static void run(Connection session, String sql) throws SQLException {
@@ -72,17 +72,17 @@ public final class SessionSettings {
         }
     }
 
-    private static String statements(Purpose purpose, boolean local) {
-        List<String> settings = new ArrayList<>(ALWAYS);
+    private static String statements(SessionPurpose purpose, boolean local) {
+        List<String> settings = new ArrayList<>(COMMON_SETTINGS);
         List<String> calls = new ArrayList<>();
         // Unknown before PostgreSQL 17.
         calls.add(setIf("transaction_timeout", "IS NOT NULL", "'0'", local));
         // Commits are reported to Kafka, so a crash must not undo them. A stronger level is kept.
         calls.add(setIf("synchronous_commit", "= 'off'", "'local'", local));
-        if (purpose != Purpose.WORKER) {
-            settings.addAll(WITHOUT_HANDLERS);
+        if (purpose != SessionPurpose.WORKER) {
+            settings.addAll(NON_WORKER_SETTINGS);
             // With off, a row hidden by a policy raises an error. Upkeep must not mistake such a row for a deleted one.
-            settings.add("row_security=" + (purpose == Purpose.UPKEEP ? "off" : "on"));
+            settings.add("row_security=" + (purpose == SessionPurpose.UPKEEP ? "off" : "on"));
             // The catalog comes first unless the path names it later. The rest stays for the user's triggers.
             calls.add(setIf(
                     "search_path",
@@ -92,8 +92,9 @@ public final class SessionSettings {
         }
         settings.forEach(
                 setting -> calls.add("pg_catalog.set_config('%s', %s)".formatted(setting.replace("=", "', '"), local)));
-        String limit = purpose == Purpose.UPKEEP || purpose == Purpose.OPERATOR ? "'30s'" : "0";
-        return (local ? "SET LOCAL" : "SET") + " statement_timeout = " + limit + "; SELECT " + String.join(", ", calls);
+        String timeout = purpose == SessionPurpose.UPKEEP || purpose == SessionPurpose.OPERATOR ? "'30s'" : "0";
+        return (local ? "SET LOCAL" : "SET") + " statement_timeout = " + timeout + "; SELECT "
+                + String.join(", ", calls);
     }
 
     private static String setIf(String name, String condition, String value, boolean local) {

@@ -2,7 +2,7 @@ package io.tailrace.postgres;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.failure.Hosting;
+import io.tailrace.contract.failure.HostingProvider;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -23,23 +23,23 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Opens PostgreSQL connections to one source database, with the timeouts and settings of one {@link Purpose}. Secret
+ * Opens PostgreSQL connections to one source database, with the timeouts and settings of one {@link SessionPurpose}. Secret
  * files are read again for each login. Immutable.
  */
 public final class Sessions {
 
     private final SourceConfig source;
-    private final Purpose purpose;
-    private final Map<String, String> fixed;
+    private final SessionPurpose purpose;
+    private final Map<String, String> overrides;
 
-    private Sessions(SourceConfig source, Purpose purpose, Map<String, String> fixed) {
+    private Sessions(SourceConfig source, SessionPurpose purpose, Map<String, String> overrides) {
         this.source = source;
         this.purpose = purpose;
-        this.fixed = fixed;
+        this.overrides = overrides;
     }
 
     /** Does not connect yet. */
-    public static Sessions of(SourceConfig source, Purpose purpose) {
+    public static Sessions of(SourceConfig source, SessionPurpose purpose) {
         return new Sessions(
                 source,
                 purpose,
@@ -61,8 +61,8 @@ public final class Sessions {
     }
 
     /** Returns a copy with the given socket timeout; zero disables it. */
-    public Sessions socketTimeout(Duration limit) {
-        return with("socketTimeout", Long.toString(limit.toSeconds()));
+    public Sessions socketTimeout(Duration timeout) {
+        return with("socketTimeout", Long.toString(timeout.toSeconds()));
     }
 
     /** Returns a copy for replication commands, which support neither parameters nor the extended protocol. */
@@ -80,9 +80,9 @@ public final class Sessions {
         BaseConnection connection = login();
         try {
             return prepare(connection);
-        } catch (SQLException | RuntimeException failed) {
+        } catch (SQLException | RuntimeException e) {
             connection.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -109,18 +109,18 @@ public final class Sessions {
     private Connection prepare(BaseConnection connection) throws SQLException {
         // A pooler reports its own process id at login. A proxy that does so without pooling is treated alike, at the
         // cost of a round trip per transaction.
-        boolean proxied = !fixed.containsKey("replication") && serverProcess(connection) != connection.getBackendPID();
-        if (proxied && purpose != Purpose.ENGINE) {
+        boolean proxied = !overrides.containsKey("replication") && backendPid(connection) != connection.getBackendPID();
+        if (proxied && purpose != SessionPurpose.ENGINE) {
             if (!source.properties().containsKey("prepareThreshold")) {
                 // Not every pooler keeps track of prepared statements.
                 connection.setPrepareThreshold(0);
             }
-            boolean standby = ask(connection, "SELECT pg_catalog.pg_is_in_recovery()::text")
+            boolean standby = queryValue(connection, "SELECT pg_catalog.pg_is_in_recovery()::text")
                     .equals("true");
-            return PooledSession.wrap(connection, SessionSettings.ofTransaction(purpose, standby), this);
+            return PooledSession.wrap(connection, SessionSettings.transactionSql(purpose, standby), this);
         }
         if (proxied) {
-            requireOwnProcess(connection);
+            requireDedicatedBackend(connection);
         }
         SessionSettings.apply(connection, purpose);
         return connection;
@@ -130,23 +130,21 @@ public final class Sessions {
      * Rejects transaction pooling, because the engine's lease is a session lock. A proxy with one backend per client is
      * accepted. The test compares the backends of two connections, and can miss a busy pooler.
      */
-    private void requireOwnProcess(Connection connection) throws SQLException {
+    private void requireDedicatedBackend(Connection connection) throws SQLException {
         try (Connection other = login()) {
-            int first = serverProcess(connection);
-            if (serverProcess(other) == first
-                    || serverProcess(connection) != first
-                    || serverProcess(connection) != first) {
+            int first = backendPid(connection);
+            if (backendPid(other) == first || backendPid(connection) != first || backendPid(connection) != first) {
                 throw ConnectFailure.pooler(source, "its clients share server sessions (transaction mode)");
             }
         }
     }
 
-    private static int serverProcess(Connection connection) throws SQLException {
-        return Integer.parseInt(ask(connection, "SELECT pg_catalog.pg_backend_pid()"));
+    private static int backendPid(Connection connection) throws SQLException {
+        return Integer.parseInt(queryValue(connection, "SELECT pg_catalog.pg_backend_pid()"));
     }
 
     /** Queries one value on a connection that may still have the role's default settings. */
-    private static String ask(Connection connection, String query) throws SQLException {
+    private static String queryValue(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(
                     "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = 0; " + query + "; COMMIT");
@@ -158,14 +156,15 @@ public final class Sessions {
         }
     }
 
-    private ConnectFailure explain(SQLException error, String user) throws SQLException {
-        if (fixed.containsKey("replication") && "42501".equals(error.getSQLState())) {
+    private ConnectFailure toConnectFailure(SQLException error, String user) throws SQLException {
+        if (overrides.containsKey("replication") && "42501".equals(error.getSQLState())) {
             try (Connection plain = of(source, purpose).login()) {
                 return ConnectFailure.refused(
                         source,
                         user,
                         error,
-                        Hosting.valueOf(ask(plain, Hosting.query())).allowReplication(user));
+                        HostingProvider.valueOf(queryValue(plain, HostingProvider.detectionQuery()))
+                                .replicationAdvice(user));
             }
         }
         return ConnectFailure.of(source, user, error);
@@ -182,13 +181,13 @@ public final class Sessions {
         properties.setProperty("loginTimeout", Integer.toString(purpose.loginTimeoutSeconds));
         properties.setProperty("cancelSignalTimeout", "5");
         properties.putAll(loginProperties());
-        properties.putAll(fixed);
+        properties.putAll(overrides);
         try {
             // Not DriverManager: an application may have registered another driver for these URLs.
             Connection connection = new Driver().connect(source.jdbcUrl(), properties);
             return (BaseConnection) Objects.requireNonNull(connection);
-        } catch (SQLException failed) {
-            throw explain(failed, properties.getProperty("user", ""));
+        } catch (SQLException e) {
+            throw toConnectFailure(e, properties.getProperty("user", ""));
         } catch (RuntimeException interrupted) {
             throw new SQLException("no connection: " + interrupted.getMessage(), "08001", interrupted);
         }
@@ -222,8 +221,8 @@ public final class Sessions {
     }
 
     private Sessions with(String property, String value) {
-        Map<String, String> more = new HashMap<>(fixed);
-        more.put(property, value);
-        return new Sessions(source, purpose, more);
+        Map<String, String> copy = new HashMap<>(overrides);
+        copy.put(property, value);
+        return new Sessions(source, purpose, copy);
     }
 }

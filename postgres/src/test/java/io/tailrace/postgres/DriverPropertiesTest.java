@@ -10,7 +10,7 @@ import org.postgresql.PGProperty;
 class DriverPropertiesTest {
     @Test
     void classifiesEveryDriverProperty() {
-        assertThat(DriverProperties.classified())
+        assertThat(DriverProperties.knownNames())
                 .containsExactlyInAnyOrderElementsOf(
                         Stream.of(PGProperty.values()).map(PGProperty::getName).toList());
     }

@@ -8,9 +8,9 @@ import java.time.Duration;
  *
  * @param seed seeds the writers and the kill times; timing still varies between runs
  * @param guarantee at-least-once selects the control run, which must find duplicates
- * @param patience the timeout of every wait
+ * @param timeout the timeout of every wait
  */
-public record KillSettings(int kills, long seed, Guarantee guarantee, Duration patience) {
+public record KillSettings(int kills, long seed, Guarantee guarantee, Duration timeout) {
 
     public KillSettings {
         if (kills < 1) {

@@ -1,19 +1,19 @@
 package io.tailrace.proof;
 
-import io.tailrace.broker.Ask;
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.harness.BrokerJvm;
-import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.proof.child.ChildSettings;
 import io.tailrace.proof.child.EngineMain;
-import io.tailrace.proof.child.Site;
-import io.tailrace.proof.child.Worker;
-import io.tailrace.proof.load.Inserts;
+import io.tailrace.proof.child.ScriptedHandler;
+import io.tailrace.proof.load.RowInserter;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -44,12 +44,12 @@ public final class Testbed implements AutoCloseable {
     public final Duration timeout;
     public final EmbeddedPostgres postgres;
     public final BrokerJvm broker;
-    public final Sql sql;
+    public final SqlRunner sql;
     public final TailraceConfig config;
     public final Admin admin;
 
-    private final long began = System.nanoTime();
-    private final List<Child> children = new ArrayList<>();
+    private final long startNanos = System.nanoTime();
+    private final List<ProofProcess> children = new ArrayList<>();
     private final Consumer<String> progress;
     private final BooleanSupplier cancelled;
     private final String classPath;
@@ -62,7 +62,7 @@ public final class Testbed implements AutoCloseable {
         this.progress = progress;
         this.cancelled = cancelled;
         progress.accept("Starting PostgreSQL and a broker; data and logs are in " + directory);
-        classPath = ClassPath.inJars(directory);
+        classPath = JarClassPath.build(directory);
         postgres = EmbeddedPostgres.builder()
                 .dataDirectory(directory.resolve("postgres"))
                 .start();
@@ -73,11 +73,11 @@ public final class Testbed implements AutoCloseable {
                     directory.resolve("kafka"),
                     settings,
                     arguments -> start("broker", BrokerJvm.class, "512m", arguments));
-            sql = new Sql(postgres.jdbcUrl(Site.DATABASE));
-            config = site().config();
+            sql = new SqlRunner(postgres.jdbcUrl(ChildSettings.DATABASE));
+            config = childSettings().config();
             migrate();
             // The engine would create its topics, but the control does not.
-            createTopics(new TopicCatalog(config.topicNames(), config.topics()).engine());
+            createTopics(new TopicCatalog(config.topicNames(), config.topics()).engineTopics());
             admin = Admin.create(ClientSettings.admin(config.kafka()));
         } catch (SQLException | RuntimeException | Error e) {
             stopProcesses();
@@ -86,26 +86,26 @@ public final class Testbed implements AutoCloseable {
     }
 
     private void migrate() throws SQLException {
-        postgres.createDatabase(Site.DATABASE);
-        Ownership ownership = Ownership.of(config.namespace(), Site.DATABASE);
+        postgres.createDatabase(ChildSettings.DATABASE);
+        Ownership ownership = Ownership.of(config.namespace(), ChildSettings.DATABASE);
         try (Connection connection = sql.connect()) {
             Schema.migrate(connection, config.source().tables(), Scope.ALL, ownership);
         }
         // Without the trigger the rows of a COPY share an LSN, as in release 0.1.0: the hardest case for a resume.
-        sql.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER fill_event", Worker.TABLES);
+        sql.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER fill_event", ScriptedHandler.CREATE_TABLES);
     }
 
-    public Site site() {
-        return site(BATCH_SIZE);
+    public ChildSettings childSettings() {
+        return childSettings(BATCH_SIZE);
     }
 
-    Site site(int maxBatchSize) {
-        return new Site(postgres.port(), broker.bootstrapServers(), maxBatchSize);
+    ChildSettings childSettings(int maxBatchSize) {
+        return new ChildSettings(postgres.port(), broker.bootstrapServers(), maxBatchSize);
     }
 
     public void createTopics(List<TopicSpec> topics) {
         try (Admin creator = Admin.create(ClientSettings.admin(config.kafka()))) {
-            new TopicKeeper(creator, broker.bootstrapServers(), true).ensure(topics);
+            new TopicProvisioner(creator, broker.bootstrapServers(), true).ensure(topics);
         }
     }
 
@@ -116,46 +116,46 @@ public final class Testbed implements AutoCloseable {
     public void readToEnd(TopicScan scan, Consumer<ConsumerRecord<byte[], byte[]>> action) {
         try {
             scan.readToEnd(timeout, action);
-        } catch (IllegalStateException timedOut) {
-            throw new ProofStuck(timedOut);
+        } catch (IllegalStateException e) {
+            throw new ProofAbortedException(e);
         }
     }
 
     public List<MemberDescription> members(String group) {
-        return Ask.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
+        return AdminCalls.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
                 .flatMap(description -> description.members().stream())
                 .toList();
     }
 
     /** Counts the pending commands, except those scheduled far ahead. */
     public long pendingCommands() throws SQLException {
-        return sql.number("SELECT count(*) FROM " + Inserts.PENDING_COMMANDS);
+        return sql.number("SELECT count(*) FROM " + RowInserter.PENDING_COMMANDS);
     }
 
     /** Starts the engine for a proof of another part. */
-    public Child startEngine() {
-        return start("engine", EngineMain.class, "256m", site().arguments());
+    public ProofProcess startEngine() {
+        return start("engine", EngineMain.class, "256m", childSettings().arguments());
     }
 
     /** Starts a child that logs to {@code <name>.log}. */
-    public Child start(String name, Class<?> main, String heap, List<String> arguments) {
+    public ProofProcess start(String name, Class<?> main, String heap, List<String> arguments) {
         String sharing = Files.exists(archive(main)) ? "-XX:SharedArchiveFile=" + archive(main) : "-Xshare:auto";
         return start(name, main, List.of("-Xmx" + heap, sharing), arguments);
     }
 
-    /** Starts a child that archives its classes at {@link Child#end}. The hundreds of later children then start faster. */
-    public Child startArchiving(String name, Class<?> main, String heap, List<String> arguments) {
+    /** Starts a child that archives its classes at {@link ProofProcess#exit}. The hundreds of later children then start faster. */
+    public ProofProcess startArchiving(String name, Class<?> main, String heap, List<String> arguments) {
         return start(name, main, List.of("-Xmx" + heap, "-XX:ArchiveClassesAtExit=" + archive(main)), arguments);
     }
 
-    private Child start(String name, Class<?> main, List<String> options, List<String> arguments) {
+    private ProofProcess start(String name, Class<?> main, List<String> options, List<String> arguments) {
         // -Xlog:disable silences the warnings about an unusable archive.
         List<String> command = new ArrayList<>(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xlog:disable"));
         command.addAll(options);
         command.add("-Dlogback.configurationFile=io/tailrace/proof/child-logback.xml");
         command.add(main.getName());
         command.addAll(arguments);
-        Child child = new Child(name, classPath, command, directory.resolve(name + ".log"), timeout);
+        ProofProcess child = new ProofProcess(name, classPath, command, directory.resolve(name + ".log"), timeout);
         children.add(child);
         return child;
     }
@@ -174,20 +174,21 @@ public final class Testbed implements AutoCloseable {
     }
 
     double elapsedSeconds() {
-        return Math.round((System.nanoTime() - began) / 1e8) / 10.0;
+        return Math.round((System.nanoTime() - startNanos) / 1e8) / 10.0;
     }
 
     /** Ends the run if a wait timed out. */
-    public void require(boolean inTime, String problem) {
+    public void requireInTime(boolean inTime, String problem) {
         if (!inTime) {
-            throw new ProofStuck(
+            throw new ProofAbortedException(
                     "%s within %d s; see the logs in %s".formatted(problem, timeout.toSeconds(), directory));
         }
     }
 
     public void requireNotCancelled(long kills, int planned) {
         if (cancelled.getAsBoolean()) {
-            throw new ProofStuck("cancelled after %d of %d kills; nothing is proved".formatted(kills, planned));
+            throw new ProofAbortedException(
+                    "cancelled after %d of %d kills; nothing is proved".formatted(kills, planned));
         }
     }
 
@@ -202,7 +203,7 @@ public final class Testbed implements AutoCloseable {
 
     private void stopProcesses() {
         try (postgres) {
-            children.forEach(Child::kill);
+            children.forEach(ProofProcess::kill);
         }
     }
 }

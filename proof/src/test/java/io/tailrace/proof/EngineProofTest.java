@@ -2,7 +2,7 @@ package io.tailrace.proof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.proof.ProofSettings.Act;
+import io.tailrace.proof.EngineProofSettings.Phase;
 import io.tailrace.proof.load.WorkloadKind;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,15 +23,15 @@ class EngineProofTest {
     @Test
     @Tag("ci")
     void noFaultLosesOrDuplicatesRows() throws Exception {
-        Verdict verdict = run(
+        ProofResult verdict = run(
                 directory,
-                Resume.TAILRACE,
+                ResumeMode.TAILRACE,
                 WorkloadKind.MIXED,
                 List.of(
-                        new Act(Fault.ENGINE, Integer.getInteger("tailrace.kills", 12)),
-                        new Act(Fault.POSTGRES, 2),
-                        new Act(Fault.BROKER, 2),
-                        new Act(Fault.ZOMBIE, 2)));
+                        new Phase(Fault.ENGINE, Integer.getInteger("tailrace.kills", 12)),
+                        new Phase(Fault.POSTGRES, 2),
+                        new Phase(Fault.BROKER, 2),
+                        new Phase(Fault.ZOMBIE, 2)));
         assertThat(verdict.isClean()).as(verdict.findings().toString()).isTrue();
         assertThat((Long) verdict.json().get("rowsRead"))
                 .isEqualTo(verdict.json().get("rowsCommitted"))
@@ -57,19 +57,22 @@ class EngineProofTest {
                         "commands",
                         "cancellations",
                         "lostConnections")
-                .allSatisfy((what, count) -> assertThat(count).as(what).isPositive());
+                .allSatisfy(
+                        (operation, count) -> assertThat(count).as(operation).isPositive());
     }
 
-    static Verdict run(Path directory, Resume resume, WorkloadKind workload, List<Act> acts) throws Exception {
+    static ProofResult run(Path directory, ResumeMode resume, WorkloadKind workload, List<Phase> phases)
+            throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
-        ProofSettings settings = new ProofSettings(acts, seed, workload, resume, ProofSettings.PATIENCE);
-        Verdict verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
+        EngineProofSettings settings =
+                new EngineProofSettings(phases, seed, workload, resume, EngineProofSettings.DEFAULT_TIMEOUT);
+        ProofResult verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
     }
 
     @SuppressWarnings("unchecked")
-    private static Map<String, Long> counts(Verdict verdict, String key) {
+    private static Map<String, Long> counts(ProofResult verdict, String key) {
         return (Map<String, Long>) Objects.requireNonNull(verdict.json().get(key));
     }
 }

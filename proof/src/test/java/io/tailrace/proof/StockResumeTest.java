@@ -2,7 +2,7 @@ package io.tailrace.proof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.proof.ProofSettings.Act;
+import io.tailrace.proof.EngineProofSettings.Phase;
 import io.tailrace.proof.load.WorkloadKind;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -22,11 +22,11 @@ class StockResumeTest {
     /** A batch ends within the rows of a COPY, its offset is stored, and the engine dies before the next one is sent. */
     @Test
     void detectsRowsLostByStockDebezium() throws Exception {
-        Verdict verdict = EngineProofTest.run(
+        ProofResult verdict = EngineProofTest.run(
                 directory,
-                Resume.STOCK,
+                ResumeMode.STOCK,
                 WorkloadKind.COPY,
-                List.of(new Act(Fault.ENGINE, 6, EnumSet.of(KillPoint.BEFORE_SEND))));
+                List.of(new Phase(Fault.ENGINE, 6, EnumSet.of(KillPoint.BEFORE_SEND))));
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("missing")).isPositive();
         assertThat(verdict.findings()).anyMatch(example -> example.startsWith("missing"));

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
-import io.tailrace.operations.deadletter.Selection;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
@@ -25,16 +25,16 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class AddedPartitionsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final int KEYS = 8;
 
     @Test
     void keepsOrderAndLeavesAddedPartitionsEmpty(Stack stack) throws Exception {
-        App app = App.on(stack);
-        try (Pipeline pipeline = Pipeline.running(stack, settings -> settings.route("sales.*"));
+        TestApplication app = TestApplication.create(stack);
+        try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings.route("sales.*"));
                 Admin admin = stack.admin()) {
             submit(app, "{\"n\":1,\"rejectUnless\":\"mended\"}");
-            stack.reader().awaitCount(KEYS, PATIENCE, pipeline.topics().deadLetters(Topics.COMMANDS));
+            stack.reader().awaitCount(KEYS, TIMEOUT, pipeline.topics().deadLetters(Topics.COMMANDS));
             Set<String> topics = stack.topics();
             topics.remove(pipeline.topics().auditFeed());
             for (String topic : topics) {
@@ -44,37 +44,38 @@ class AddedPartitionsTest {
                         .get();
             }
             submit(app, "{\"n\":2,\"fail\":1}");
-            for (Stage stage : List.of(Stage.ENGINE, Stage.EXECUTOR, Stage.ROUTER)) {
+            for (PipelineStage stage : List.of(PipelineStage.ENGINE, PipelineStage.EXECUTOR, PipelineStage.ROUTER)) {
                 pipeline.stop(stage).start(stage);
             }
             submit(app, "{\"n\":3,\"fail\":1}");
             submit(app, "{\"n\":4}");
-            await().atMost(PATIENCE).until(() -> app.effects().size() >= 3 * KEYS);
+            await().atMost(TIMEOUT).until(() -> app.effects().size() >= 3 * KEYS);
             for (int key = 0; key < KEYS; key++) {
                 assertThat(app.effectsOf("k" + key)).containsExactly(2, 3, 4);
-                app.event("unrouted.event", "k" + key, 1);
+                app.insertEvent("unrouted.event", "k" + key, 1);
             }
-            stack.reader().awaitCount(KEYS, PATIENCE, pipeline.topics().deadLetters(Topics.EVENTS));
+            stack.reader().awaitCount(KEYS, TIMEOUT, pipeline.topics().deadLetters(Topics.EVENTS));
 
             // A replay must work even if the operator's configuration has the wrong partition count.
-            pipeline.change(settings -> settings.with("topics.partitions", "2"));
+            pipeline.configure(settings -> settings.with("topics.partitions", "2"));
             assertThat(pipeline.deadLetters()
-                            .replay(Topics.EVENTS, Selection.ALL, new Replay.Order("1", "test", false))
-                            .ending())
-                    .isEqualTo(Replay.Ending.COMPLETE);
+                            .replay(Topics.EVENTS, DeadLetterFilter.ALL, new Replay.OperatorRequest("1", "test", false))
+                            .completion())
+                    .isEqualTo(Replay.Completion.COMPLETE);
             assertThat(stack.reader().read(topics.toArray(String[]::new))).allMatch(record -> record.partition() < 3);
             assertThat(stack.reader().read(pipeline.topics().retry(Topics.EVENTS)))
                     .isNotEmpty()
                     .allMatch(record -> record.partition() == Utils.toPositive(Utils.murmur2(record.key())) % 3);
 
-            pipeline.stop(Stage.ROUTER);
-            assertThatThrownBy(() -> pipeline.start(Stage.ROUTER)).hasMessageContaining("Set topics.partitions to 3");
+            pipeline.stop(PipelineStage.ROUTER);
+            assertThatThrownBy(() -> pipeline.start(PipelineStage.ROUTER))
+                    .hasMessageContaining("Set topics.partitions to 3");
         }
     }
 
-    private static void submit(App app, String payload) throws SQLException {
+    private static void submit(TestApplication app, String payload) throws SQLException {
         for (int key = 0; key < KEYS; key++) {
-            app.command("k" + key, payload);
+            app.insertCommand("k" + key, payload);
         }
     }
 }

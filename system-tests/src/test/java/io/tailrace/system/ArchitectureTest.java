@@ -52,7 +52,7 @@ class ArchitectureTest {
     private static final String ROOT = "io.tailrace.";
 
     /** Maps each module's package to the modules it may depend on. */
-    private static final Map<String, Set<String>> MAY_KNOW = Map.ofEntries(
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
             Map.entry("contract", Set.of()),
             Map.entry("client", Set.of("contract")),
             Map.entry("schema", Set.of("contract")),
@@ -84,19 +84,19 @@ class ArchitectureTest {
                             "proof")));
 
     /** Packages without I/O, which can be tested in isolation. */
-    private static final String[] PURE = {
+    private static final String[] PURE_PACKAGES = {
         ROOT + "router.decode..",
-        ROOT + "router.decide..",
+        ROOT + "router.routing..",
         ROOT + "router.lane..",
         ROOT + "router.state..",
-        ROOT + "router.deliver..",
+        ROOT + "router.output..",
         ROOT + "broker.store..",
     };
 
     /** Classes that may read the system clock or sleep. Give a reason for each. */
-    private static final Set<String> OWN_TIME = Set.of(
+    private static final Set<String> SYSTEM_CLOCK_USERS = Set.of(
             // Estimates the broker's retention limit, which follows the machine's time and no injected clock.
-            ROOT + "broker.GroupBeginning");
+            ROOT + "broker.GroupOffsetInitializer");
 
     /** Classes exempt from the limit of seven constructor parameters. Give a reason for each. Records are always exempt. */
     private static final Set<String> MANY_PARAMETERS = Set.of();
@@ -104,7 +104,7 @@ class ArchitectureTest {
     /** Files exempt from the limit of 400 lines. Give a reason for each. */
     private static final Set<String> LONG_FILES = Set.of(
             // Lists all configuration keys in the order of the reference page.
-            "Keys.java");
+            "ConfigKeys.java");
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -112,9 +112,9 @@ class ArchitectureTest {
 
     @Test
     void modulesUseOnlyAllowedDependencies() {
-        MAY_KNOW.forEach((module, known) -> {
-            List<String> others = MAY_KNOW.keySet().stream()
-                    .filter(other -> !other.equals(module) && !known.contains(other))
+        ALLOWED_DEPENDENCIES.forEach((module, allowed) -> {
+            List<String> forbidden = ALLOWED_DEPENDENCIES.keySet().stream()
+                    .filter(other -> !other.equals(module) && !allowed.contains(other))
                     .map(other -> ROOT + other + "..")
                     .toList();
             noClasses()
@@ -122,11 +122,11 @@ class ArchitectureTest {
                     .resideInAPackage(ROOT + module + "..")
                     .should()
                     .dependOnClassesThat()
-                    .resideInAnyPackage(others.toArray(String[]::new))
+                    .resideInAnyPackage(forbidden.toArray(String[]::new))
                     .allowEmptyShould(true)
                     .check(CLASSES);
         });
-        assertThat(CLASSES.stream().map(ArchitectureTest::module).distinct()).isSubsetOf(MAY_KNOW.keySet());
+        assertThat(CLASSES.stream().map(ArchitectureTest::module).distinct()).isSubsetOf(ALLOWED_DEPENDENCIES.keySet());
     }
 
     @Test
@@ -157,7 +157,7 @@ class ArchitectureTest {
     void purePackagesUseNoKafkaJdbcOrLogging() {
         noClasses()
                 .that()
-                .resideInAnyPackage(PURE)
+                .resideInAnyPackage(PURE_PACKAGES)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("org.apache.kafka..", "java.sql..", "javax.sql..", "org.slf4j..")
@@ -182,7 +182,7 @@ class ArchitectureTest {
         noClasses()
                 .that(inMainCode())
                 .and()
-                .resideOutsideOfPackages(ROOT + "engine.log..", ROOT + "proof.child..")
+                .resideOutsideOfPackages(ROOT + "engine.wal..", ROOT + "proof.child..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.debezium..")
@@ -222,7 +222,7 @@ class ArchitectureTest {
     void mainCodeNeitherReadsSystemClockNorSleeps() {
         noClasses()
                 .that(inMainCode())
-                .and(not(describe("listed", type -> OWN_TIME.contains(type.getName()))))
+                .and(not(describe("listed", type -> SYSTEM_CLOCK_USERS.contains(type.getName()))))
                 .should()
                 .accessTargetWhere(
                         describe("the target reads the system clock or sleeps", ArchitectureTest::readsTimeOrSleeps))
@@ -233,8 +233,8 @@ class ArchitectureTest {
     /** Parts that wrap other parts must implement reload too, in order to forward it. */
     @Test
     void readersOfReloadableKeysImplementReload() {
-        Set<String> reloaded = CLASSES.get(ROOT + "cli.runtime.ConfigReload").getMethods().stream()
-                .filter(method -> method.getName().equals("taken"))
+        Set<String> reloaded = CLASSES.get(ROOT + "cli.runtime.ConfigReloader").getMethods().stream()
+                .filter(method -> method.getName().equals("withReloadableSettings"))
                 .flatMap(method -> method.getMethodCallsFromSelf().stream())
                 .map(JavaAccess::getTarget)
                 .filter(target -> !target.getOwner().isEquivalentTo(TailraceConfig.class)
@@ -242,7 +242,7 @@ class ArchitectureTest {
                 .map(AccessTarget::getFullName)
                 .collect(Collectors.toSet());
         assertThat(reloaded).as("reloadable keys").hasSizeGreaterThanOrEqualTo(2);
-        DescribedPredicate<JavaClass> hears = describe(
+        DescribedPredicate<JavaClass> implementsReload = describe(
                 "a part that can be reloaded",
                 type -> type.isAssignableTo(Part.class)
                         && type.getMethods().stream()
@@ -252,7 +252,7 @@ class ArchitectureTest {
                 // Verbs read the file once, and the proof writes it.
                 .and()
                 .resideOutsideOfPackages(ROOT + "contract..", ROOT + "cli..", ROOT + "proof..")
-                .and(not(hears))
+                .and(not(implementsReload))
                 .should()
                 .accessTargetWhere(describe(
                         "the target is a reloadable key",
@@ -263,7 +263,7 @@ class ArchitectureTest {
                 .resideInAPackage(ROOT + "cli..")
                 .and()
                 .areAssignableTo(Part.class)
-                .should(be(hears))
+                .should(be(implementsReload))
                 .check(CLASSES);
     }
 

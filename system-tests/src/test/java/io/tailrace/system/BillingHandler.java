@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A test event handler that inserts a row into {@code app.effect}, then sleeps, fails or succeeds as the payload
  * specifies.
  *
- * <p>Child JVMs find it through the directory from {@link #provided}. It is not registered globally, because most tests
+ * <p>Child JVMs find it through the directory from {@link #writeServiceFile}. It is not registered globally, because most tests
  * do not configure its subscription.
  */
 public final class BillingHandler implements EventHandler {
@@ -91,7 +91,7 @@ public final class BillingHandler implements EventHandler {
     }
 
     /** Registers this handler for ServiceLoader in the directory, and returns the directory as a class path entry. */
-    static Path provided(Path directory) throws IOException {
+    static Path writeServiceFile(Path directory) throws IOException {
         Path services = Files.createDirectories(directory.resolve("META-INF/services"));
         Files.writeString(services.resolve(EventHandler.class.getName()), BillingHandler.class.getName());
         return directory;

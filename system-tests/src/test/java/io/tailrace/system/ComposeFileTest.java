@@ -62,7 +62,7 @@ class ComposeFileTest {
 
     @Test
     void postgresHasLogicalWalWithBoundedRetention() throws IOException {
-        Set<String> settings = texts(service("postgres").get("command"));
+        Set<String> settings = strings(service("postgres").get("command"));
 
         assertThat(settings).contains("wal_level=logical");
         assertThat(settings).anySatisfy(setting -> assertThat(setting).matches("max_slot_wal_keep_size=[1-9][0-9]*GB"));
@@ -70,10 +70,10 @@ class ComposeFileTest {
 
     @Test
     void routerHasStableInstanceIdAndStateVolume() throws IOException {
-        RouterConfig config = read("router").router();
+        RouterConfig config = readConfig("router").router();
 
         assertThat(config.instanceId()).isEqualTo("router-1");
-        assertThat(texts(service("router").get("volumes")))
+        assertThat(strings(service("router").get("volumes")))
                 .anySatisfy(volume -> assertThat(volume)
                         .matches("[a-z0-9-]+:"
                                 + Pattern.quote(config.stateDirectory().toString())));
@@ -84,12 +84,12 @@ class ComposeFileTest {
         JsonNode compose = RepositoryFiles.yaml("docker-compose.yml");
 
         services()
-                .forEach((name, service) -> texts(service.path("volumes")).forEach(volume -> {
+                .forEach((name, service) -> strings(service.path("volumes")).forEach(volume -> {
                     String source = volume.substring(0, volume.indexOf(':'));
-                    boolean there = source.startsWith(".")
+                    boolean exists = source.startsWith(".")
                             ? Files.exists(RepositoryFiles.path(source))
                             : compose.get("volumes").has(source);
-                    assertThat(there).as("%s: %s", name, volume).isTrue();
+                    assertThat(exists).as("%s: %s", name, volume).isTrue();
                 }));
     }
 
@@ -97,9 +97,9 @@ class ComposeFileTest {
     void configurationIsValidInEveryServiceEnvironment() throws IOException {
         for (String name : List.of("migrate", "engine", "router", "executor")) {
             JsonNode service = service(name);
-            assertThat(texts(service.get("command"))).contains("--config", "/etc/tailrace/tailrace.yml");
-            assertThat(texts(service.get("volumes"))).contains("./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro");
-            assertThat(read(name).source().password().reveal()).as(name).isNotEmpty();
+            assertThat(strings(service.get("command"))).contains("--config", "/etc/tailrace/tailrace.yml");
+            assertThat(strings(service.get("volumes"))).contains("./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro");
+            assertThat(readConfig(name).source().password().reveal()).as(name).isNotEmpty();
         }
     }
 
@@ -113,7 +113,7 @@ class ComposeFileTest {
 
     @Test
     void commandsWithoutHandlerWait() throws IOException {
-        assertThat(read("executor").executor().onMissingHandler()).isEqualTo(MissingHandler.WAIT);
+        assertThat(readConfig("executor").executor().onMissingHandler()).isEqualTo(MissingHandler.WAIT);
     }
 
     @Test
@@ -123,7 +123,7 @@ class ComposeFileTest {
         Set<String> targets = new TreeSet<>();
         RepositoryFiles.yaml("deploy/prometheus.yml")
                 .at("/scrape_configs/0/static_configs")
-                .forEach(config -> targets.addAll(texts(config.get("targets"))));
+                .forEach(config -> targets.addAll(strings(config.get("targets"))));
 
         assertThat(targets)
                 .isEqualTo(
@@ -132,11 +132,11 @@ class ComposeFileTest {
     }
 
     /** Reads the configuration with the service's environment variables. Fails with all problems if it is invalid. */
-    private static TailraceConfig read(String service) throws IOException {
+    private static TailraceConfig readConfig(String service) throws IOException {
         JsonNode environment = service(service).get("environment");
         Map<String, ?> tree = new YAMLMapper()
                 .readValue(RepositoryFiles.path("deploy/tailrace.yml").toFile(), new TypeReference<>() {});
-        Surroundings surroundings = new Surroundings() {
+        Surroundings variables = new Surroundings() {
             @Override
             public Optional<String> variable(String name) {
                 return Optional.ofNullable(environment.get(name)).map(JsonNode::asText);
@@ -147,7 +147,7 @@ class ComposeFileTest {
                 throw new NoSuchFileException(path);
             }
         };
-        return ConfigReader.read(tree, Map.of(), surroundings).match(config -> config, problems -> {
+        return ConfigReader.read(tree, Map.of(), variables).match(config -> config, problems -> {
             throw new AssertionError(service + ": " + problems);
         });
     }
@@ -161,7 +161,7 @@ class ComposeFileTest {
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
-    private static Set<String> texts(JsonNode list) {
+    private static Set<String> strings(JsonNode list) {
         return StreamSupport.stream(list.spliterator(), false)
                 .map(JsonNode::asText)
                 .collect(Collectors.toCollection(TreeSet::new));

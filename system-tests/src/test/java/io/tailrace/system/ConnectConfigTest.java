@@ -46,12 +46,12 @@ class ConnectConfigTest {
         for (String converter : List.of("key.converter.", "value.converter.")) {
             JsonConverterConfig.configDef().names().forEach(name -> known.add(converter + name));
         }
-        for (String ofTopic : List.of(
+        for (String topicSetting : List.of(
                 "partitions",
                 "replication.factor",
                 TopicConfig.CLEANUP_POLICY_CONFIG,
                 TopicConfig.COMPRESSION_TYPE_CONFIG)) {
-            known.add(TOPIC_DEFAULTS + ofTopic);
+            known.add(TOPIC_DEFAULTS + topicSetting);
         }
 
         assertThat(known).containsAll(connector().keySet());

@@ -18,33 +18,34 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class DifferentHandlersTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
     void eachCommandReachesItsHandlerInKeyOrder(Stack stack) throws Exception {
-        App app = App.on(stack);
+        TestApplication app = TestApplication.create(stack);
         List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");
         List<String> keys = List.of("a", "b");
-        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.with("executor.on-missing-handler", "dead"));
+        try (TestPipeline pipeline =
+                        TestPipeline.migrated(stack, settings -> settings.with("executor.on-missing-handler", "dead"));
                 CommandExecutor billing = executor(pipeline, "shop.bill");
                 CommandExecutor mail = executor(pipeline, "shop.mail")) {
             billing.start();
             mail.start();
-            pipeline.start(Stage.ROUTER, Stage.ENGINE);
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             Awaitility.await()
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> billing.health().isReady() && mail.health().isReady());
 
             for (String key : keys) {
                 for (int n = 0; n < names.size(); n++) {
                     String name = names.get(n);
                     String payload = "{\"n\":" + n + "}";
-                    app.transact(connection -> App.command(connection, name, key, payload));
+                    app.inTransaction(connection -> TestApplication.insertCommand(connection, name, key, payload));
                 }
             }
 
-            String count = "SELECT count(*) FROM " + App.COMMANDS + " WHERE ";
-            Awaitility.await().atMost(PATIENCE).until(() -> app.number(count + "status = 'PENDING'") == 0);
+            String count = "SELECT count(*) FROM " + TestApplication.COMMANDS + " WHERE ";
+            Awaitility.await().atMost(TIMEOUT).until(() -> app.queryLong(count + "status = 'PENDING'") == 0);
             for (String key : keys) {
                 assertThat(app.effectsOf(key))
                         .as(key)
@@ -52,16 +53,16 @@ class DifferentHandlersTest {
                         .doesNotHaveDuplicates()
                         .isSorted();
             }
-            assertThat(app.number(count + "status = 'COMPLETED' AND attempts > 0"))
+            assertThat(app.queryLong(count + "status = 'COMPLETED' AND attempts > 0"))
                     .isZero();
-            assertThat(app.number(count + "reason = 'handler-missing'")).isEqualTo(keys.size());
+            assertThat(app.queryLong(count + "reason = 'handler-missing'")).isEqualTo(keys.size());
         }
     }
 
-    private static CommandExecutor executor(Pipeline pipeline, String name) {
+    private static CommandExecutor executor(TestPipeline pipeline, String name) {
         return new CommandExecutor(
                 pipeline.config(),
-                Handlers.of(new RecordedInstallationTest.Others(Set.of(name))),
+                Handlers.of(new RecordedInstallationTest.AliasHandler(Set.of(name))),
                 new SimpleMeterRegistry(),
                 Clock.systemUTC());
     }

@@ -52,7 +52,7 @@ class DocumentsTest {
 
     private static final Pattern YAML = Pattern.compile("(?ms)^```yaml\n(.*?)^```");
 
-    private static final Surroundings A_READERS_MACHINE = new Surroundings() {
+    private static final Surroundings STUB_ENVIRONMENT = new Surroundings() {
         @Override
         public Optional<String> variable(String name) {
             return Optional.empty();
@@ -88,7 +88,7 @@ class DocumentsTest {
                 }
 
                 List<Problem> problems =
-                        ConfigReader.read(tree, Map.of(), A_READERS_MACHINE).match(config -> List.of(), found -> found);
+                        ConfigReader.read(tree, Map.of(), STUB_ENVIRONMENT).match(config -> List.of(), found -> found);
 
                 assertThat(problems).as("configuration in %s", document).isEmpty();
             }
@@ -100,7 +100,7 @@ class DocumentsTest {
         int samples = 0;
         for (Path document : documents()) {
             for (MatchResult block : matches(JAVA, document)) {
-                assertThat(errors(block.group(1), directory))
+                assertThat(compileErrors(block.group(1), directory))
                         .as("sample in %s", document)
                         .isEmpty();
                 samples++;
@@ -137,14 +137,14 @@ class DocumentsTest {
 
     @Test
     void manualStaysWithinWordLimits() throws IOException {
-        long total = words(RepositoryFiles.path("README.md"));
+        long total = countWords(RepositoryFiles.path("README.md"));
         assertThat(total).as("words of the README").isLessThan(600);
         for (Path page : files("docs", ".*\\.md")) {
-            total += words(page);
+            total += countWords(page);
         }
         assertThat(total).as("words of the manual").isLessThan(20_000);
         for (Path decision : files("docs/decisions", ".*\\.md")) {
-            assertThat(words(decision)).as("words of %s", decision).isLessThanOrEqualTo(250);
+            assertThat(countWords(decision)).as("words of %s", decision).isLessThanOrEqualTo(250);
         }
     }
 
@@ -183,18 +183,18 @@ class DocumentsTest {
     }
 
     /** Counts the tokens that contain a letter or digit. */
-    private static long words(Path page) throws IOException {
+    private static long countWords(Path page) throws IOException {
         return Stream.of(Files.readString(page).split("\\s+"))
                 .filter(token -> token.chars().anyMatch(Character::isLetterOrDigit))
                 .count();
     }
 
     /** Compiles a sample and returns the errors. A sample is a class, or statements that may use {@code dataSource}. */
-    private static List<String> errors(String sample, Path directory) throws IOException {
-        Matcher named = Pattern.compile("class (\\w+)").matcher(sample);
-        String name = named.find() ? named.group(1) : "Sample";
+    private static List<String> compileErrors(String sample, Path directory) throws IOException {
+        Matcher className = Pattern.compile("class (\\w+)").matcher(sample);
+        String name = className.find() ? className.group(1) : "Sample";
         Path source = directory.resolve(name + ".java");
-        Files.writeString(source, named.reset().find() ? sample : asClass(sample));
+        Files.writeString(source, className.reset().find() ? sample : asClass(sample));
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         try (StandardJavaFileManager files = compiler.getStandardFileManager(found, null, null)) {

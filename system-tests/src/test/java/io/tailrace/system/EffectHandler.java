@@ -56,12 +56,12 @@ public final class EffectHandler implements CommandHandler {
     public Result handle(CommandContext command) throws Exception {
         Job job = command.payloadAs(Job.class);
         Connection connection = command.connection();
-        write(command, job);
+        insertEffect(command, job);
         if (job.sleepMs() > 0) {
-            call(connection, "SELECT pg_sleep(" + job.sleepMs() / 1000.0 + ")");
+            execute(connection, "SELECT pg_sleep(" + job.sleepMs() / 1000.0 + ")");
         }
         if (job.lock() != null) {
-            call(connection, "SELECT pg_advisory_xact_lock(" + job.lock() + ")");
+            execute(connection, "SELECT pg_advisory_xact_lock(" + job.lock() + ")");
         }
         if (command.attempt() <= job.fail()) {
             throw new IllegalStateException("attempt " + command.attempt() + " fails as the payload requests");
@@ -75,7 +75,7 @@ public final class EffectHandler implements CommandHandler {
         return Result.success();
     }
 
-    private static void write(CommandContext command, Job job) throws SQLException {
+    private static void insertEffect(CommandContext command, Job job) throws SQLException {
         try (PreparedStatement statement = command.connection()
                 .prepareStatement(
                         "INSERT INTO app.effect (command_id, key, n, attempt, tenant_id) VALUES (?, ?, ?, ?, ?)")) {
@@ -97,7 +97,7 @@ public final class EffectHandler implements CommandHandler {
         }
     }
 
-    private static void call(Connection connection, String query) throws SQLException {
+    private static void execute(Connection connection, String query) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(query)) {
             statement.execute();
         }

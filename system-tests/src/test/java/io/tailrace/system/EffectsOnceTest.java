@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import io.tailrace.testkit.guarantees.History;
+import io.tailrace.testkit.guarantees.CommitHistory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,18 +22,18 @@ class EffectsOnceTest {
     private static final int KEYS = 20;
     private static final int ROUNDS = 20;
     private static final int KILLS = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private Stack stack;
-    private App app;
-    private Pipeline pipeline;
+    private TestApplication app;
+    private TestPipeline pipeline;
 
     @BeforeEach
     void start(Stack given) throws SQLException {
         stack = given;
-        app = App.on(stack);
-        pipeline = Pipeline.on(stack, settings -> settings.session(Duration.ofSeconds(3)))
-                .start(Stage.ROUTER, Stage.ENGINE);
+        app = TestApplication.create(stack);
+        pipeline = TestPipeline.migrated(stack, settings -> settings.sessionTimeout(Duration.ofSeconds(3)))
+                .start(PipelineStage.ROUTER, PipelineStage.ENGINE);
     }
 
     @AfterEach
@@ -45,68 +45,74 @@ class EffectsOnceTest {
     @Tag("ci")
     void effectsCommitOnceDespiteExecutorKills() throws SQLException {
         // The commands are slow, so that every kill interrupts some. A few fail after their write.
-        int commands = app.transact(connection -> {
+        int commands = app.inTransaction(connection -> {
             for (int n = 0; n < ROUNDS; n++) {
                 for (int key = 0; key < KEYS; key++) {
                     String fail = key == 0 && n % 5 == 0 ? ",\"fail\":2" : "";
-                    App.command(
+                    TestApplication.insertCommand(
                             connection,
                             EffectHandler.NAME,
                             "key-" + key,
                             "{\"n\":" + n + ",\"sleepMs\":15" + fail + "}");
                 }
-                App.command(connection, EffectHandler.NAME, null, "{\"n\":" + n + ",\"sleepMs\":15}");
+                TestApplication.insertCommand(connection, EffectHandler.NAME, null, "{\"n\":" + n + ",\"sleepMs\":15}");
             }
             return ROUNDS * (KEYS + 1);
         });
 
         for (int kill = 1; kill <= KILLS; kill++) {
-            Child child = pipeline.startChild(Stage.EXECUTOR);
+            ChildPart child = pipeline.startChild(PipelineStage.EXECUTOR);
             awaitEffects(kill * commands / (KILLS + 2));
             child.kill();
         }
-        pipeline.startChild(Stage.EXECUTOR);
+        pipeline.startChild(PipelineStage.EXECUTOR);
         await("all commands are completed")
-                .atMost(PATIENCE)
-                .until(() ->
-                        app.number("SELECT count(*) FROM " + App.COMMANDS + " WHERE status = 'COMPLETED'") == commands);
+                .atMost(TIMEOUT)
+                .until(() -> app.queryLong(
+                                "SELECT count(*) FROM " + TestApplication.COMMANDS + " WHERE status = 'COMPLETED'")
+                        == commands);
 
         try (Connection connection = stack.connect()) {
-            History.of(connection, "SELECT id, ordering_key FROM " + App.COMMANDS + " ORDER BY (payload->>'n')::int")
-                    .compare(app.effects(), App.Effect::commandId)
+            CommitHistory.of(
+                            connection,
+                            "SELECT id, ordering_key FROM " + TestApplication.COMMANDS
+                                    + " ORDER BY (payload->>'n')::int")
+                    .compare(app.effects(), TestApplication.Effect::commandId)
                     .assertClean();
         }
-        assertStampedWithTheirEffects(commands);
-        assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS))
+        assertCompletedAtomically(commands);
+        assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS))
                 .as("only failures use attempts, except for a crash suspect that is killed again")
                 .isBetween(2L * ROUNDS / 5, 2L * ROUNDS / 5 + KILLS - 1);
     }
 
     @Test
     void writesOfThrowingHandlerAreRolledBack() throws SQLException {
-        pipeline.start(Stage.EXECUTOR);
-        UUID failing = app.command("throws", "{\"n\":1,\"unless\":\"mended\"}");
-        await().atMost(PATIENCE)
-                .until(() -> app.number("SELECT attempts FROM " + App.COMMANDS + " WHERE id = '" + failing + "'") >= 2);
+        pipeline.start(PipelineStage.EXECUTOR);
+        UUID failing = app.insertCommand("throws", "{\"n\":1,\"unless\":\"mended\"}");
+        await().atMost(TIMEOUT)
+                .until(() -> app.queryLong(
+                                "SELECT attempts FROM " + TestApplication.COMMANDS + " WHERE id = '" + failing + "'")
+                        >= 2);
         assertThat(app.effects()).isEmpty();
 
         app.switchOn("mended");
-        await().atMost(PATIENCE).until(() -> app.row(failing, "status").equals("COMPLETED"));
+        await().atMost(TIMEOUT).until(() -> app.commandColumn(failing, "status").equals("COMPLETED"));
         assertThat(app.effectsOf("throws")).containsExactly(1);
-        assertThat(app.text("SELECT tenant_id FROM app.effect"))
+        assertThat(app.queryString("SELECT tenant_id FROM app.effect"))
                 .as("the origin is restored")
                 .isEqualTo("tenant-1");
-        assertStampedWithTheirEffects(1);
+        assertCompletedAtomically(1);
     }
 
     /**
      * Asserts that each command was completed by the transaction that wrote its effect. The command's xmin is either
      * the top-level transaction or, if the handler's savepoint was still open, the effect's subtransaction.
      */
-    private void assertStampedWithTheirEffects(int commands) throws SQLException {
+    private void assertCompletedAtomically(int commands) throws SQLException {
         assertThat(
-                        app.number(
-                                "SELECT count(*) FROM app.effect e JOIN " + App.COMMANDS
+                        app.queryLong(
+                                "SELECT count(*) FROM app.effect e JOIN " + TestApplication.COMMANDS
                                         + " c ON c.id = e.command_id AND c.status = 'COMPLETED' AND c.xmin::text IN (e.xid::text, e.xmin::text)"))
                 .isEqualTo(commands);
     }
@@ -114,7 +120,7 @@ class EffectsOnceTest {
     private void awaitEffects(int count) {
         await(count + " effects")
                 .pollInterval(Duration.ofMillis(10))
-                .atMost(PATIENCE)
-                .until(() -> app.number("SELECT count(*) FROM app.effect") >= count);
+                .atMost(TIMEOUT)
+                .until(() -> app.queryLong("SELECT count(*) FROM app.effect") >= count);
     }
 }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.History;
+import io.tailrace.testkit.guarantees.CommitHistory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,24 +26,24 @@ class ExactlyOnceThroughKillsTest {
 
     private static final long SEED = 20_260_101L;
     private static final int ROWS_BETWEEN_KILLS = 400;
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private Stack stack;
-    private App app;
-    private Pipeline pipeline;
-    private Witness routed;
-    private Writers writers;
+    private TestApplication app;
+    private TestPipeline pipeline;
+    private TopicCollector routed;
+    private BackgroundWriters writers;
 
     @BeforeEach
     void prepare(Stack given) throws SQLException {
         stack = given;
-        app = App.on(stack);
-        pipeline = Pipeline.on(stack, settings -> settings.route("shop.*"));
+        app = TestApplication.create(stack);
+        pipeline = TestPipeline.migrated(stack, settings -> settings.route("shop.*"));
         // Without the trigger the rows of a COPY share an LSN, as in the WAL of release 0.1.0.
-        stack.execute("ALTER TABLE " + App.EVENTS + " DISABLE TRIGGER fill_event");
-        routed = Witness.of(
+        stack.execute("ALTER TABLE " + TestApplication.EVENTS + " DISABLE TRIGGER fill_event");
+        routed = TopicCollector.of(
                 stack, pipeline.destination("shop"), pipeline.topics().commands());
-        writers = new Writers(stack, routed::count, SEED);
+        writers = new BackgroundWriters(stack, routed::count, SEED);
     }
 
     @AfterEach
@@ -55,18 +55,18 @@ class ExactlyOnceThroughKillsTest {
 
     @Test
     void deliversOnceDespiteEngineKills() throws SQLException {
-        pipeline.start(Stage.ROUTER);
-        killInTheMidst(Stage.ENGINE);
+        pipeline.start(PipelineStage.ROUTER);
+        killRepeatedlyUnderLoad(PipelineStage.ENGINE);
     }
 
     @Test
     void deliversOnceDespiteRouterKills() throws SQLException {
-        pipeline.start(Stage.ENGINE);
-        killInTheMidst(Stage.ROUTER);
+        pipeline.start(PipelineStage.ENGINE);
+        killRepeatedlyUnderLoad(PipelineStage.ROUTER);
     }
 
-    private void killInTheMidst(Stage stage) throws SQLException {
-        Child child = pipeline.startChild(stage);
+    private void killRepeatedlyUnderLoad(PipelineStage stage) throws SQLException {
+        ChildPart child = pipeline.startChild(stage);
         child.awaitReady();
         writers.start();
         // Kill under steady load.
@@ -89,51 +89,51 @@ class ExactlyOnceThroughKillsTest {
     }
 
     private void assertEachOnceAndInOrder(int committed) throws SQLException {
-        await("all " + committed + " rows, seed " + SEED).atMost(PATIENCE).until(() -> routed.count() >= committed);
+        await("all " + committed + " rows, seed " + SEED).atMost(TIMEOUT).until(() -> routed.count() >= committed);
         // These marker events cover every partition, so any duplicate arrives before them.
-        List<UUID> last = new ArrayList<>();
+        List<UUID> markers = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
-            last.add(app.event("shop.last", "last-" + i, 0));
+            markers.add(app.insertEvent("shop.last", "last-" + i, 0));
         }
-        routed.awaitRows(last);
+        routed.awaitRows(markers);
 
         try (Connection connection = stack.connect()) {
-            History events = History.of(connection, ordered(App.EVENTS));
-            History commands = History.of(connection, ordered(App.COMMANDS));
+            CommitHistory events = CommitHistory.of(connection, orderedRowsQuery(TestApplication.EVENTS));
+            CommitHistory commands = CommitHistory.of(connection, orderedRowsQuery(TestApplication.COMMANDS));
             events.compare(
-                            routed.seen().stream()
+                            routed.records().stream()
                                     .filter(each -> each.topic().equals(pipeline.destination("shop")))
                                     .toList(),
-                            Witness.Sighting::id)
+                            TopicCollector.CollectedRecord::id)
                     .assertClean();
             commands.compare(
-                            routed.seen().stream()
+                            routed.records().stream()
                                     .filter(each -> each.topic()
                                             .equals(pipeline.topics().commands()))
                                     .toList(),
-                            Witness.Sighting::id)
+                            TopicCollector.CollectedRecord::id)
                     .assertClean();
             events.compare(stack.reader().read(pipeline.topics().rawEvents()), ExactlyOnceThroughKillsTest::id)
                     .assertClean();
             commands.compare(stack.reader().read(pipeline.topics().rawCommands()), ExactlyOnceThroughKillsTest::id)
                     .assertClean();
         }
-        PerKeyOrderTest.assertSeqRises(routed.seen());
+        PerKeyOrderTest.assertSeqIncreases(routed.records());
     }
 
     private static String id(ConsumerRecord<?, ?> record) {
         return String.valueOf(TopicReader.header(record, "ce_id"));
     }
 
-    private static String ordered(String table) {
+    private static String orderedRowsQuery(String table) {
         return "SELECT id, ordering_key FROM " + table + " ORDER BY (payload->>'n')::int";
     }
 
     private void awaitMore(int rows) {
-        int wanted = routed.count() + rows;
+        int target = routed.count() + rows;
         await(rows + " more rows, seed " + SEED)
                 .pollInterval(Duration.ofMillis(10))
-                .atMost(PATIENCE)
-                .until(() -> routed.count() >= wanted);
+                .atMost(TIMEOUT)
+                .until(() -> routed.count() >= target);
     }
 }

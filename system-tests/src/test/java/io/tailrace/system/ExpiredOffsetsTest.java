@@ -18,35 +18,37 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ExpiredOffsetsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     @Test
     void killedPartsResumeWithoutLossOrDuplicates(Stack stack) throws Exception {
-        App app = App.on(stack);
-        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.session(Duration.ofSeconds(6)))
-                        .start(Stage.ENGINE);
+        TestApplication app = TestApplication.create(stack);
+        try (TestPipeline pipeline = TestPipeline.migrated(
+                                stack, settings -> settings.sessionTimeout(Duration.ofSeconds(6)))
+                        .start(PipelineStage.ENGINE);
                 Admin admin = stack.admin()) {
-            List<Child> children = List.of(pipeline.startChild(Stage.ROUTER), pipeline.startChild(Stage.EXECUTOR));
-            app.command("k", "{\"n\":1,\"fail\":1}");
-            app.command("k", "{\"n\":2}");
-            await().atMost(PATIENCE).until(() -> app.effectsOf("k").size() == 2);
-            children.forEach(Child::kill);
+            List<ChildPart> children =
+                    List.of(pipeline.startChild(PipelineStage.ROUTER), pipeline.startChild(PipelineStage.EXECUTOR));
+            app.insertCommand("k", "{\"n\":1,\"fail\":1}");
+            app.insertCommand("k", "{\"n\":2}");
+            await().atMost(TIMEOUT).until(() -> app.effectsOf("k").size() == 2);
+            children.forEach(ChildPart::kill);
             Namespace namespace = pipeline.config().namespace();
             for (String group : List.of(
                     namespace.routerApplicationId(),
                     namespace.executorGroup(
                             Topics.COMMANDS, pipeline.config().source().name()))) {
                 // Kafka refuses to delete a group until its sessions have expired.
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .ignoreExceptions()
                         .untilAsserted(() ->
                                 admin.deleteConsumerGroups(List.of(group)).all().get());
             }
-            app.command("k", "{\"n\":3}");
+            app.insertCommand("k", "{\"n\":3}");
 
-            pipeline.start(Stage.ROUTER, Stage.EXECUTOR);
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.EXECUTOR);
 
-            await().atMost(PATIENCE).until(() -> app.effectsOf("k").contains(3));
+            await().atMost(TIMEOUT).until(() -> app.effectsOf("k").contains(3));
             assertThat(app.effectsOf("k")).containsExactly(1, 2, 3);
             assertThat(stack.reader().read(pipeline.topics().commands())).hasSize(3);
         }

@@ -16,13 +16,13 @@ class KafkaClientsRuleTest {
     private static final JavaClasses PRODUCT = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .withImportOption(
-                    place -> !place.toString().matches(".*io/tailrace/(testkit|embedded|proof|benchmarks)/.*"))
+                    location -> !location.toString().matches(".*io/tailrace/(testkit|embedded|proof|benchmarks)/.*"))
             .importPackages("io.tailrace");
 
     @Test
     void kafkaClientsAreCreatedInOneClass() {
-        onlyIn(
-                "io.tailrace.broker.Clients",
+        assertCreatedOnlyIn(
+                "io.tailrace.broker.KafkaClients",
                 Set.of(
                         "KafkaProducer",
                         "KafkaConsumer",
@@ -34,13 +34,13 @@ class KafkaClientsRuleTest {
 
     @Test
     void kafkaStreamsIsCreatedInOneClass() {
-        onlyIn("io.tailrace.router.topology.RunningTopology", Set.of("KafkaStreams"));
+        assertCreatedOnlyIn("io.tailrace.router.topology.RunningTopology", Set.of("KafkaStreams"));
     }
 
-    private static void onlyIn(String maker, Set<String> types) {
+    private static void assertCreatedOnlyIn(String factoryClass, Set<String> types) {
         noClasses()
                 .that()
-                .haveNameNotMatching(maker + "(\\$.*)?")
+                .haveNameNotMatching(factoryClass + "(\\$.*)?")
                 .should()
                 .accessTargetWhere(describe(
                         "the target creates one of " + types,

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.EngineOperations;
-import io.tailrace.engine.recover.Order;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.Selection;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.testkit.RealParts;
@@ -32,18 +32,18 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class LostKafkaTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final Duration NEVER = Duration.ofDays(1);
 
     private Stack stack;
-    private App app;
-    private Pipeline pipeline;
+    private TestApplication app;
+    private TestPipeline pipeline;
 
     @BeforeEach
     void start(Stack given) throws SQLException {
         stack = given;
-        app = App.on(stack);
-        pipeline = Pipeline.running(
+        app = TestApplication.create(stack);
+        pipeline = TestPipeline.running(
                 stack, settings -> settings.with("executor.retry.base", "1h").with("executor.retry.cap", "1h"));
     }
 
@@ -55,21 +55,22 @@ class LostKafkaTest {
     @Test
     @Tag("ci")
     void recoveredCommandsRunOnceAndInOrder() throws Exception {
-        UUID done = app.command("done", "{\"n\":1}");
-        UUID waits = app.command("hot", "{\"n\":1,\"unless\":\"mended\"}");
-        await().atMost(PATIENCE).until(() -> app.row(waits, "attempts").equals("1"));
-        UUID behind = app.command("hot", "{\"n\":2}");
-        UUID dead = app.command("dead", "{\"n\":1,\"rejectUnless\":\"never\"}");
-        app.transact(connection -> {
-            App.commandLater(connection, "later", "{\"n\":1}", 3_600_000);
+        UUID done = app.insertCommand("done", "{\"n\":1}");
+        UUID retrying = app.insertCommand("hot", "{\"n\":1,\"unless\":\"mended\"}");
+        await().atMost(TIMEOUT)
+                .until(() -> app.commandColumn(retrying, "attempts").equals("1"));
+        UUID blocked = app.insertCommand("hot", "{\"n\":2}");
+        UUID dead = app.insertCommand("dead", "{\"n\":1,\"rejectUnless\":\"never\"}");
+        app.inTransaction(connection -> {
+            TestApplication.scheduleCommand(connection, "later", "{\"n\":1}", 3_600_000);
             return connection;
         });
-        await().atMost(PATIENCE)
-                .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS
-                                + " WHERE id = '" + done + "' AND status = 'COMPLETED' OR id = '" + behind
+        await().atMost(TIMEOUT)
+                .until(() -> app.queryLong("SELECT count(*) FROM " + TestApplication.COMMANDS
+                                + " WHERE id = '" + done + "' AND status = 'COMPLETED' OR id = '" + blocked
                                 + "' AND place IS NOT NULL OR id = '" + dead + "' AND announced_at IS NOT NULL")
                         == 3);
-        for (Stage stage : Stage.values()) {
+        for (PipelineStage stage : PipelineStage.values()) {
             pipeline.stop(stage);
         }
         // Pretend that the dead letter was never written, and make all pending commands due.
@@ -81,15 +82,20 @@ class LostKafkaTest {
         try (Admin admin = stack.admin()) {
             admin.deleteTopics(stack.topics()).all().get();
         }
-        pipeline.change(settings -> settings.with(
+        pipeline.configure(settings -> settings.with(
                 "router.state-directory", settings.config().router().stateDirectory() + "-new"));
-        await().atMost(PATIENCE).until(() -> stack.topics().isEmpty());
+        await().atMost(TIMEOUT).until(() -> stack.topics().isEmpty());
         new EngineOperations(pipeline.config())
                 .recover(
-                        new Order(Order.Way.ACCEPT_GAP, false, Optional.empty(), "test", "all of Kafka is gone"),
+                        new RecoveryRequest(
+                                RecoveryRequest.RecoveryMode.ACCEPT_GAP,
+                                false,
+                                Optional.empty(),
+                                "test",
+                                "all of Kafka is gone"),
                         Clock.systemUTC(),
-                        said -> {});
-        pipeline.start(Stage.EXECUTOR, Stage.ROUTER, Stage.ENGINE);
+                        message -> {});
+        pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ROUTER, PipelineStage.ENGINE);
 
         try (Upkeep upkeep = new Upkeep(
                 pipeline.config(),
@@ -97,8 +103,8 @@ class LostKafkaTest {
                 new SimpleMeterRegistry(),
                 Clock.systemUTC())) {
             upkeep.start();
-            await().atMost(PATIENCE)
-                    .until(() -> app.number("SELECT count(*) FROM " + App.COMMANDS
+            await().atMost(TIMEOUT)
+                    .until(() -> app.queryLong("SELECT count(*) FROM " + TestApplication.COMMANDS
                                     + " WHERE status = 'COMPLETED' OR status = 'DEAD' AND announced_at IS NOT NULL")
                             == 5);
         }
@@ -106,9 +112,9 @@ class LostKafkaTest {
         assertThat(app.effectsOf("hot")).containsExactly(1, 2);
         assertThat(app.effectsOf("later")).containsExactly(1);
         assertThat(app.effectsOf("done")).containsExactly(1);
-        assertThat(app.row(waits, "attempts")).isEqualTo("1");
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(pipeline.deadLetters().list(Topics.COMMANDS, Selection.ALL))
+        assertThat(app.commandColumn(retrying, "attempts")).isEqualTo("1");
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(pipeline.deadLetters().list(Topics.COMMANDS, DeadLetterFilter.ALL))
                         .extracting(DeadLetter::rowId)
                         .isEqualTo(List.of(dead.toString())));
     }

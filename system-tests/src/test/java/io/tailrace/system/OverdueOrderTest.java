@@ -16,24 +16,24 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class OverdueOrderTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     @Test
     void overdueCommandsRunInRunAtOrder(Stack stack) throws Exception {
-        App app = App.on(stack);
-        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings.route("shop.*"))) {
-            pipeline.start(Stage.ENGINE).stop(Stage.ENGINE);
+        TestApplication app = TestApplication.create(stack);
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings.route("shop.*"))) {
+            pipeline.start(PipelineStage.ENGINE).stop(PipelineStage.ENGINE);
             try (Connection connection = stack.connect()) {
                 for (int n : List.of(3, 1, 2)) {
-                    App.commandLater(connection, "k", "{\"n\":" + n + "}", n * 2_000);
+                    TestApplication.scheduleCommand(connection, "k", "{\"n\":" + n + "}", n * 2_000);
                 }
             }
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
-                            app.number("SELECT count(*) FROM tailrace.internal_command WHERE run_at > now()") == 0);
-            pipeline.start(Stage.EXECUTOR, Stage.ROUTER, Stage.ENGINE);
+                            app.queryLong("SELECT count(*) FROM tailrace.internal_command WHERE run_at > now()") == 0);
+            pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ROUTER, PipelineStage.ENGINE);
 
-            await().atMost(PATIENCE).until(() -> app.effectsOf("k").size() == 3);
+            await().atMost(TIMEOUT).until(() -> app.effectsOf("k").size() == 3);
             assertThat(app.effectsOf("k")).containsExactly(1, 2, 3);
         }
     }

@@ -11,7 +11,7 @@ import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class PostgresLoginTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String STORE_PASSWORD = UUID.randomUUID().toString();
 
     private static Stack stack;
@@ -56,7 +56,7 @@ class PostgresLoginTest {
     static void start(Stack given, @TempDir Path directory) throws Exception {
         stack = given;
         files = directory;
-        certificate();
+        generateCertificate();
         server = EmbeddedPostgres.builder()
                 .setting("ssl", "on")
                 .setting("ssl_cert_file", path("both.crt"))
@@ -118,15 +118,15 @@ class PostgresLoginTest {
     @Test
     void clientCertificatesOfEachFormatWork() throws Exception {
         for (String key : List.of("both.key", "both.pk8", "both.p12")) {
-            migrate(certified(key));
+            migrate(configWithClientKey(key));
         }
         write("rotated.key", "not a key yet");
-        TailraceConfig rotated = certified("rotated.key");
+        TailraceConfig rotated = configWithClientKey("rotated.key");
         assertRefused(rotated, "source.sslkey");
         write("rotated.key", Files.readString(files.resolve("both.key")));
-        try (Part engine = Stage.ENGINE.make(rotated)) {
+        try (Part engine = PipelineStage.ENGINE.create(rotated)) {
             engine.start();
-            await().atMost(PATIENCE).until(() -> engine.health().isReady());
+            await().atMost(TIMEOUT).until(() -> engine.health().isReady());
         }
     }
 
@@ -137,14 +137,14 @@ class PostgresLoginTest {
                 "${file:" + write("user", "app") + "}",
                 "password",
                 "${file:" + write("password", "one\n") + "}");
-        try (Part engine = Stage.ENGINE.make(config);
-                Part executor = Stage.EXECUTOR.make(config)) {
+        try (Part engine = PipelineStage.ENGINE.create(config);
+                Part executor = PipelineStage.EXECUTOR.create(config)) {
             engine.start();
             executor.start();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> engine.health().isReady() && executor.health().isReady());
             execute("ALTER ROLE app PASSWORD 'revoked'; CREATE ROLE app2 LOGIN SUPERUSER PASSWORD 'two'");
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
                 assertThat(engine.health().detail()).contains("password authentication failed", "source.password");
                 assertThat(executor.health().detail()).contains("password authentication failed", "source.password");
@@ -154,7 +154,7 @@ class PostgresLoginTest {
             assertThat(config.source().current())
                     .isEqualTo(config("user", "${file:" + path("user") + "}", "password", "two")
                             .source());
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> engine.health().isReady() && executor.health().isReady());
         }
     }
@@ -175,16 +175,16 @@ class PostgresLoginTest {
         migrate(config);
     }
 
-    private static void assertRefused(TailraceConfig config, String... words) {
-        try (Part engine = Stage.ENGINE.make(config)) {
-            assertThatThrownBy(engine::start, "%s", List.of(words))
+    private static void assertRefused(TailraceConfig config, String... fragments) {
+        try (Part engine = PipelineStage.ENGINE.create(config)) {
+            assertThatThrownBy(engine::start, "%s", List.of(fragments))
                     .isInstanceOf(StartRefused.class)
-                    .hasMessageContainingAll(words)
+                    .hasMessageContainingAll(fragments)
                     .hasMessageNotContaining("ALTER ROLE");
         }
     }
 
-    private static TailraceConfig certified(String key) {
+    private static TailraceConfig configWithClientKey(String key) {
         return config(
                 "user",
                 "certified",
@@ -215,13 +215,14 @@ class PostgresLoginTest {
                 Map.of("bootstrap-servers", stack.bootstrapServers()),
                 "topics",
                 Map.of("partitions", "1", "replication", "1", "min-insync-replicas", "1"));
-        return ConfigReader.read(tree, Map.of(), new OnlyFiles()).match(read -> read, problems -> {
+        return ConfigReader.read(tree, Map.of(), new FileOnlyEnvironment()).match(read -> read, problems -> {
             throw new IllegalArgumentException(problems.toString());
         });
     }
 
     private static void migrate(TailraceConfig config) throws SQLException {
-        try (Connection session = Sessions.of(config.source(), Purpose.SCHEMA).open()) {
+        try (Connection session =
+                Sessions.of(config.source(), SessionPurpose.SCHEMA).open()) {
             Schema.migrate(
                     session,
                     TableNames.DEFAULT,
@@ -237,7 +238,7 @@ class PostgresLoginTest {
     }
 
     /** One self-signed certificate serves as authority, server and client. */
-    private static void certificate() throws Exception {
+    private static void generateCertificate() throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 System.getProperty("java.home") + "/bin/keytool",
                 "-keystore",
@@ -269,7 +270,7 @@ class PostgresLoginTest {
         return files.resolve(name).toString();
     }
 
-    private static final class OnlyFiles implements Surroundings {
+    private static final class FileOnlyEnvironment implements Surroundings {
         @Override
         public Optional<String> variable(String name) {
             return Optional.empty();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class PostgresSessionsRuleTest {
 
-    private static final String CONNECTING = "(java.sql.Driver|org.postgresql.(Driver|ds\\.|xa\\.)).*"
+    private static final String CONNECTION_METHODS = "(java.sql.Driver|org.postgresql.(Driver|ds\\.|xa\\.)).*"
             + "|.*\\.SourceConfig\\.(jdbcUrl|password|sslMode|properties)\\(.*"
             + "|com.zaxxer.*\\.(setJdbcUrl|setDataSourceClassName|addDataSourceProperty)\\(.*";
 
@@ -24,7 +24,7 @@ class PostgresSessionsRuleTest {
                 .should()
                 .accessTargetWhere(DescribedPredicate.<JavaAccess<?>>describe(
                         "the target opens a connection or reads credentials",
-                        access -> access.getTarget().getFullName().matches(CONNECTING)))
+                        access -> access.getTarget().getFullName().matches(CONNECTION_METHODS)))
                 .check(new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                         .importPackages(Stream.of(

@@ -12,10 +12,10 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
-import io.tailrace.operations.command.Commands;
-import io.tailrace.operations.command.Pauses;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.command.PauseAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
-import io.tailrace.operations.deadletter.Selection;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -48,10 +48,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RecordedInstallationTest {
 
     /** System property with the file name of the archive to create. */
-    private static final String RECORD = "installation.record";
+    private static final String RECORD_PROPERTY = "installation.record";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final String MENDED = "mended";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String REPAIR_SWITCH = "mended";
     private static final String PAUSED = "shop.paused";
     private static final String MISSING = "shop.missing";
     /** Advisory lock that blocks the handler, so that the executor is killed during a run. */
@@ -66,24 +66,24 @@ class RecordedInstallationTest {
     void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
         try (InputStream file =
                         Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
-                Installation installation = Installation.open(file, stack, directory)) {
+                ArchivedInstallation installation = ArchivedInstallation.restore(file, stack, directory)) {
             // One router task restores its state from the changelogs; the others use their local stores.
-            Pipeline.delete(directory.resolve("state/shop.router/0_1"));
-            App app = App.attach(stack);
+            TestPipeline.deleteRecursively(directory.resolve("state/shop.router/0_1"));
+            TestApplication app = TestApplication.attach(stack);
             movePosition(app, installation.bootstrapServers());
-            try (Pipeline pipeline = migrated
-                    ? Pipeline.on(stack, installation.settings())
-                    : Pipeline.unmigrated(stack, installation.settings())) {
-                pipeline.start(Stage.ROUTER, Stage.ENGINE);
+            try (TestPipeline pipeline = migrated
+                    ? TestPipeline.migrated(stack, installation.settings())
+                    : TestPipeline.unmigrated(stack, installation.settings())) {
+                pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
                 try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
                     executor.start();
-                    app.command("done", "{\"n\":3}");
-                    app.event("shop.order", "event-done", 3);
-                    mend(app, pipeline);
+                    app.insertCommand("done", "{\"n\":3}");
+                    app.insertEvent("shop.order", "event-done", 3);
+                    unblockAllRows(app, pipeline);
                     awaitAllDone(app);
                 }
                 assertOnceAndInOrder(app, installation.bootstrapServers(), pipeline.destination("shop"));
-                assertThat(app.number("SELECT sum(attempts) FROM " + App.COMMANDS
+                assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS
                                 + " WHERE ordering_key IN ('done', 'due', 'raw', 'later')"))
                         .as("attempts of commands that never fail")
                         .isZero();
@@ -92,14 +92,14 @@ class RecordedInstallationTest {
     }
 
     /** Points the recorded position at the WAL of the test's database. All other fields stay as recorded. */
-    private static void movePosition(App app, String bootstrapServers) throws Exception {
-        var last = TopicReader.on(bootstrapServers).read(Installation.NAME + ".positions").stream()
+    private static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
+        var last = TopicReader.on(bootstrapServers).read(ArchivedInstallation.NAME + ".positions").stream()
                 .reduce((before, after) -> after)
                 .orElseThrow();
         ObjectNode position = (ObjectNode) new ObjectMapper().readTree(last.value());
-        position.put("systemId", app.text("SELECT system_identifier FROM pg_control_system()"))
-                .put("publicationId", app.text("SELECT oid FROM pg_publication"))
-                .put("lsnCommit", app.text("SELECT pg_current_wal_flush_lsn()"))
+        position.put("systemId", app.queryString("SELECT system_identifier FROM pg_control_system()"))
+                .put("publicationId", app.queryString("SELECT oid FROM pg_publication"))
+                .put("lsnCommit", app.queryString("SELECT pg_current_wal_flush_lsn()"))
                 .put("txId", 0)
                 .put("lsn", "0/0")
                 .put("index", 0);
@@ -114,163 +114,170 @@ class RecordedInstallationTest {
     }
 
     /** Performs the operator actions that let all waiting and dead rows finish. */
-    private static void mend(App app, Pipeline pipeline) throws Exception {
-        app.switchOn(MENDED);
-        assertThat(new Pauses(pipeline.config().source()).resume(PAUSED)).isTrue();
-        UUID later = UUID.fromString(app.text("SELECT id FROM " + App.COMMANDS + " WHERE ordering_key = 'later'"));
-        assertThat(new Commands(pipeline.config().source()).runNow(later)).isEqualTo(Commands.Answer.OK);
-        for (String x : List.of(Topics.COMMANDS, BillingHandler.BILLING)) {
+    private static void unblockAllRows(TestApplication app, TestPipeline pipeline) throws Exception {
+        app.switchOn(REPAIR_SWITCH);
+        assertThat(new PauseAdmin(pipeline.config().source()).resume(PAUSED)).isTrue();
+        UUID later = UUID.fromString(
+                app.queryString("SELECT id FROM " + TestApplication.COMMANDS + " WHERE ordering_key = 'later'"));
+        assertThat(new CommandAdmin(pipeline.config().source()).runNow(later)).isEqualTo(CommandAdmin.ActionResult.OK);
+        for (String channel : List.of(Topics.COMMANDS, BillingHandler.BILLING)) {
             assertThat(pipeline.deadLetters()
                             .replay(
-                                    x,
-                                    Selection.ALL,
-                                    new Replay.Order(UUID.randomUUID().toString(), "tester", false))
+                                    channel,
+                                    DeadLetterFilter.ALL,
+                                    new Replay.OperatorRequest(UUID.randomUUID().toString(), "tester", false))
                             .count(Replay.Outcome.REPLAYED))
-                    .as("dead letters of %s", x)
+                    .as("dead letters of %s", channel)
                     .isEqualTo(1);
         }
     }
 
-    static void awaitAllDone(App app) {
+    static void awaitAllDone(TestApplication app) {
         await("commands and deliveries done")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
-                    assertThat(app.text("SELECT string_agg(command_name || ' ' || ordering_key, ', ') FROM "
-                                    + App.COMMANDS + " WHERE status <> 'COMPLETED'"))
+                    assertThat(app.queryString("SELECT string_agg(command_name || ' ' || ordering_key, ', ') FROM "
+                                    + TestApplication.COMMANDS + " WHERE status <> 'COMPLETED'"))
                             .isEqualTo("null");
-                    assertThat(app.number("SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED'"))
-                            .isEqualTo(app.number(
-                                    "SELECT count(*) FROM " + App.EVENTS + " WHERE event_name = 'shop.order'"));
+                    assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED'"))
+                            .isEqualTo(app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
+                                    + " WHERE event_name = 'shop.order'"));
                 });
     }
 
-    static void assertOnceAndInOrder(App app, String bootstrapServers, String destination) throws Exception {
-        String rows = "(SELECT id FROM " + App.COMMANDS + " UNION ALL SELECT id FROM " + App.EVENTS
-                + " WHERE event_name = 'shop.order')";
+    static void assertOnceAndInOrder(TestApplication app, String bootstrapServers, String destination)
+            throws Exception {
+        String rows = "(SELECT id FROM " + TestApplication.COMMANDS + " UNION ALL SELECT id FROM "
+                + TestApplication.EVENTS + " WHERE event_name = 'shop.order')";
         assertThat(app.effects())
-                .extracting(App.Effect::commandId)
+                .extracting(TestApplication.Effect::commandId)
                 .doesNotHaveDuplicates()
-                .hasSize((int) app.number("SELECT count(*) FROM " + rows + " row"));
-        for (String key :
-                app.text("SELECT string_agg(DISTINCT key, ' ') FROM app.effect").split(" ", -1)) {
+                .hasSize((int) app.queryLong("SELECT count(*) FROM " + rows + " row"));
+        for (String key : app.queryString("SELECT string_agg(DISTINCT key, ' ') FROM app.effect")
+                .split(" ", -1)) {
             assertThat(app.effectsOf(key)).as(key).isSorted();
         }
         assertThat(TopicReader.on(bootstrapServers).read(destination))
                 .extracting(record -> TopicReader.header(record, "ce_id"))
                 .doesNotHaveDuplicates()
-                .hasSize((int) app.number("SELECT count(*) FROM " + App.EVENTS + " WHERE event_name = 'shop.order'"));
+                .hasSize((int) app.queryLong(
+                        "SELECT count(*) FROM " + TestApplication.EVENTS + " WHERE event_name = 'shop.order'"));
     }
 
     /** Records the archive for the current build. */
     @Test
-    @EnabledIfSystemProperty(named = RECORD, matches = ".+")
+    @EnabledIfSystemProperty(named = RECORD_PROPERTY, matches = ".+")
     void record(Stack stack) throws Exception {
-        App app = App.on(stack);
-        try (Installation installation = Installation.make(stack, directory.resolve("data"));
-                Pipeline pipeline = Pipeline.on(stack, installation.settings())) {
-            pipeline.start(Stage.ROUTER, Stage.ENGINE);
+        TestApplication app = TestApplication.create(stack);
+        try (ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             try (CommandExecutor executor = executor(pipeline, PAUSED)) {
-                new Pauses(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
+                new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
                 executor.start();
-                waitInEveryWay(app);
+                createRowsInEveryState(app);
             }
-            killWithinARun(stack, app, pipeline, BillingHandler.provided(directory.resolve("classes")));
+            killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
             // A due command that no executor has read.
-            app.command("due", "{\"n\":1}");
+            app.insertCommand("due", "{\"n\":1}");
             awaitRecords(installation, "commands", "due");
-            pipeline.stop(Stage.ROUTER);
+            pipeline.stop(PipelineStage.ROUTER);
             // Rows that are captured but not routed.
-            app.command("raw", "{\"n\":1}");
-            app.event("shop.order", "event-raw", 1);
+            app.insertCommand("raw", "{\"n\":1}");
+            app.insertEvent("shop.order", "event-raw", 1);
             awaitRecords(installation, "raw.commands", "raw");
             awaitRecords(installation, "raw.events", "event-raw");
-            pipeline.stop(Stage.ENGINE);
-            installation.save(pipeline.config(), Path.of("src/test/resources", System.getProperty(RECORD)));
+            pipeline.stop(PipelineStage.ENGINE);
+            installation.save(pipeline.config(), Path.of("src/test/resources", System.getProperty(RECORD_PROPERTY)));
         }
     }
 
-    private static void waitInEveryWay(App app) throws Exception {
+    private static void createRowsInEveryState(TestApplication app) throws Exception {
         for (int n = 1; n <= 2; n++) {
-            app.command("done", "{\"n\":" + n + "}");
-            app.event("shop.order", "event-done", n);
+            app.insertCommand("done", "{\"n\":" + n + "}");
+            app.insertEvent("shop.order", "event-done", n);
             // The first command fails and blocks the second.
-            app.command("waits", "{\"n\":" + n + ",\"unless\":\"" + MENDED + "\"}");
-            app.command("stops", "{\"n\":" + n + ",\"rejectUnless\":\"" + MENDED + "\"}");
-            for (String held : List.of(PAUSED, MISSING)) {
+            app.insertCommand("waits", "{\"n\":" + n + ",\"unless\":\"" + REPAIR_SWITCH + "\"}");
+            app.insertCommand("stops", "{\"n\":" + n + ",\"rejectUnless\":\"" + REPAIR_SWITCH + "\"}");
+            for (String name : List.of(PAUSED, MISSING)) {
                 String payload = "{\"n\":" + n + "}";
-                app.transact(connection -> App.command(connection, held, held, payload));
+                app.inTransaction(connection -> TestApplication.insertCommand(connection, name, name, payload));
             }
-            for (String way : List.of("needs", "unless")) {
-                String payload = "{\"n\":" + n + ",\"" + way + "\":\"" + MENDED + "\"}";
-                app.transact(connection -> {
+            for (String failureMode : List.of("needs", "unless")) {
+                String payload = "{\"n\":" + n + ",\"" + failureMode + "\":\"" + REPAIR_SWITCH + "\"}";
+                app.inTransaction(connection -> {
                     try (Statement insert = connection.createStatement()) {
-                        return insert.execute("INSERT INTO " + App.EVENTS
-                                + " (event_name, ordering_key, payload) VALUES ('shop.order', 'event-" + way + "', '"
+                        return insert.execute("INSERT INTO " + TestApplication.EVENTS
+                                + " (event_name, ordering_key, payload) VALUES ('shop.order', 'event-" + failureMode
+                                + "', '"
                                 + payload
                                 + "')");
                     }
                 });
             }
         }
-        app.transact(connection -> {
+        app.inTransaction(connection -> {
             try (Statement insert = connection.createStatement()) {
                 return insert.execute(
-                        "INSERT INTO " + App.COMMANDS
+                        "INSERT INTO " + TestApplication.COMMANDS
                                 + " (command_name, ordering_key, payload, run_at) VALUES ('shop.work', 'later', '{\"n\":1}', '2999-01-01')");
             }
         });
-        app.event("nowhere.to-go", null, 1);
-        await("rows in every state").atMost(PATIENCE).untilAsserted(() -> {
+        app.insertEvent("nowhere.to-go", null, 1);
+        await("rows in every state").atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(app.effects()).hasSize(4);
-            assertThat(app.text(
+            assertThat(app.queryString(
                             "SELECT string_agg(ordering_key || ' ' || status || ' ' || coalesce(hold, ''), ', ' ORDER BY ordering_key)"
-                                    + " FROM " + App.COMMANDS + " WHERE turn > 0 AND status <> 'COMPLETED'"))
+                                    + " FROM " + TestApplication.COMMANDS
+                                    + " WHERE turn > 0 AND status <> 'COMPLETED'"))
                     .contains(
                             "shop.missing PENDING shop.missing",
                             "shop.paused PENDING shop.paused",
                             "stops DEAD",
                             "waits PENDING");
-            assertThat(app.text("SELECT string_agg(ordering_key || ' ' || status, ', ') FROM tailrace.delivery"))
+            assertThat(app.queryString("SELECT string_agg(ordering_key || ' ' || status, ', ') FROM tailrace.delivery"))
                     .contains("event-needs PENDING", "event-unless DEAD");
         });
     }
 
-    private static void killWithinARun(Stack stack, App app, Pipeline pipeline, Path handlers) throws Exception {
+    private static void killExecutorDuringRun(Stack stack, TestApplication app, TestPipeline pipeline, Path handlers)
+            throws Exception {
         try (Connection holder = stack.connect();
                 Statement lock = holder.createStatement()) {
             lock.execute("SELECT pg_advisory_lock(" + LOCK + ")");
-            Child executor = pipeline.startChild(Stage.EXECUTOR, handlers);
+            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, handlers);
             executor.awaitReady();
-            app.command("runs", "{\"n\":1,\"lock\":" + LOCK + "}");
+            app.insertCommand("runs", "{\"n\":1,\"lock\":" + LOCK + "}");
             await("the handler is running")
-                    .atMost(PATIENCE)
-                    .until(() -> app.number("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
-                            > 0);
+                    .atMost(TIMEOUT)
+                    .until(() ->
+                            app.queryLong("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                                    > 0);
             executor.kill();
         }
     }
 
-    private static void awaitRecords(Installation installation, String topic, String key) {
+    private static void awaitRecords(ArchivedInstallation installation, String topic, String key) {
         TopicReader.on(installation.bootstrapServers())
                 .await(
                         "a record of " + key,
                         records -> records.stream().anyMatch(record -> key.equals(TopicReader.text(record.key()))),
-                        PATIENCE,
-                        Installation.NAME + "." + topic);
+                        TIMEOUT,
+                        ArchivedInstallation.NAME + "." + topic);
     }
 
-    private static CommandExecutor executor(Pipeline pipeline, String... others) {
+    private static CommandExecutor executor(TestPipeline pipeline, String... aliases) {
         Handlers handlers = Handlers.builder()
                 .add(new EffectHandler())
                 .add(new BillingHandler())
-                .add(new Others(Set.of(others)))
+                .add(new AliasHandler(Set.of(aliases)))
                 .build();
         return new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
     }
 
     /** Runs {@link EffectHandler} under other command names. */
-    record Others(Set<String> names) implements CommandHandler {
+    record AliasHandler(Set<String> names) implements CommandHandler {
         @Override
         public Result handle(CommandContext command) throws Exception {
             return new EffectHandler().handle(command);

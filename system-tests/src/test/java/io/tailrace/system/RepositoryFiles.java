@@ -14,12 +14,12 @@ import java.util.Properties;
 /** Reads files relative to the repository root, regardless of the working directory. */
 final class RepositoryFiles {
 
-    private static final Path TOP = top();
+    private static final Path ROOT = findRoot();
 
     private RepositoryFiles() {}
 
     static Path path(String name) {
-        return TOP.resolve(name);
+        return ROOT.resolve(name);
     }
 
     static JsonNode yaml(String name) throws IOException {
@@ -40,7 +40,7 @@ final class RepositoryFiles {
         return map;
     }
 
-    private static Path top() {
+    private static Path findRoot() {
         Path directory = Path.of("").toAbsolutePath();
         while (!Files.exists(directory.resolve("docker-compose.yml"))) {
             directory = directory.getParent();

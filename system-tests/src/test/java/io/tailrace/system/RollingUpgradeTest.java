@@ -31,7 +31,7 @@ class RollingUpgradeTest {
     /** System property with the directory of the release's jars. */
     static final String RELEASE = "tailrace.release";
 
-    private static final Duration START = Duration.ofSeconds(90);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
     private static final int KEYS = 4;
 
     @TempDir
@@ -39,62 +39,62 @@ class RollingUpgradeTest {
 
     @Test
     void eachPartCanBeUpgradedAndDowngraded(Stack stack) throws Exception {
-        App app = App.on(stack);
-        Path today = BillingHandler.provided(directory.resolve("handlers"));
-        Path release = Path.of(released() + File.pathSeparator + today);
+        TestApplication app = TestApplication.create(stack);
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
         Path config = Files.writeString(
                 directory.resolve("release.yml"),
-                settings(Settings.of(stack, directory)).yaml());
-        try (ChildJvm migration = ChildJvm.of(Child.MAIN)
+                settings(PipelineSettings.of(stack, directory)).yaml());
+        try (ChildJvm migration = ChildJvm.of(ChildPart.MAIN_CLASS)
                 .classPath(release)
                 .arguments("db", "migrate", "--config", config.toString())
                 .start()) {
-            assertThat(migration.awaitExit(START))
+            assertThat(migration.awaitExit(START_TIMEOUT))
                     .as(() -> String.join("\n", migration.output()))
                     .isZero();
         }
-        try (Pipeline pipeline = Pipeline.on(stack, RollingUpgradeTest::settings)) {
-            Round rounds = new Round(app, pipeline);
-            rounds.with(Stage.ROUTER, release);
-            rounds.with(Stage.EXECUTOR, release);
-            rounds.with(Stage.ENGINE, release);
-            rounds.with(Stage.ROUTER, today);
-            rounds.with(Stage.ROUTER, release);
-            rounds.with(Stage.EXECUTOR, today);
-            rounds.with(Stage.ENGINE, today);
-            rounds.with(Stage.EXECUTOR, release);
-            rounds.with(Stage.ENGINE, release);
-            rounds.with(Stage.ROUTER, today);
-            rounds.with(Stage.EXECUTOR, today);
-            rounds.with(Stage.ENGINE, today);
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, RollingUpgradeTest::settings)) {
+            PartReplacer replacer = new PartReplacer(app, pipeline);
+            replacer.replace(PipelineStage.ROUTER, release);
+            replacer.replace(PipelineStage.EXECUTOR, release);
+            replacer.replace(PipelineStage.ENGINE, release);
+            replacer.replace(PipelineStage.ROUTER, current);
+            replacer.replace(PipelineStage.ROUTER, release);
+            replacer.replace(PipelineStage.EXECUTOR, current);
+            replacer.replace(PipelineStage.ENGINE, current);
+            replacer.replace(PipelineStage.EXECUTOR, release);
+            replacer.replace(PipelineStage.ENGINE, release);
+            replacer.replace(PipelineStage.ROUTER, current);
+            replacer.replace(PipelineStage.EXECUTOR, current);
+            replacer.replace(PipelineStage.ENGINE, current);
             RecordedInstallationTest.awaitAllDone(app);
             RecordedInstallationTest.assertOnceAndInOrder(app, stack.bootstrapServers(), pipeline.destination("shop"));
         }
     }
 
-    private static Settings settings(Settings settings) {
+    private static PipelineSettings settings(PipelineSettings settings) {
         return settings.route("shop.*")
                 .subscription(BillingHandler.BILLING, "shop.order")
-                .session(Duration.ofSeconds(2));
+                .sessionTimeout(Duration.ofSeconds(2));
     }
 
     /** Replaces a running part with another version and commits rows while it starts. Some of the rows need a retry. */
-    private static final class Round {
-        private final App app;
-        private final Pipeline pipeline;
+    private static final class PartReplacer {
+        private final TestApplication app;
+        private final TestPipeline pipeline;
         private int n;
 
-        Round(App app, Pipeline pipeline) {
+        PartReplacer(TestApplication app, TestPipeline pipeline) {
             this.app = app;
             this.pipeline = pipeline;
         }
 
-        void with(Stage stage, Path classes) throws SQLException {
-            Child child = pipeline.startChild(stage, classes);
+        void replace(PipelineStage stage, Path classes) throws SQLException {
+            ChildPart child = pipeline.startChild(stage, classes);
             n++;
             for (int key = 0; key < KEYS; key++) {
-                app.event("shop.order", "event-" + key, n);
-                app.command("command-" + key, "{\"n\":" + n + ",\"fail\":" + key % 2 + "}");
+                app.insertEvent("shop.order", "event-" + key, n);
+                app.insertCommand("command-" + key, "{\"n\":" + n + ",\"fail\":" + key % 2 + "}");
             }
             child.awaitReady();
         }
@@ -102,31 +102,31 @@ class RollingUpgradeTest {
 
     @Test
     void devOpensDataDirectoryOfRelease() throws Exception {
-        try (ChildJvm dev = dev(released())) {
+        try (ChildJvm dev = startDev(releaseClassPath())) {
             insert(1);
             dev.terminate();
-            dev.awaitExit(START);
+            dev.awaitExit(START_TIMEOUT);
         }
-        try (ChildJvm dev = dev(directory)) {
+        try (ChildJvm dev = startDev(directory)) {
             insert(2);
             Matcher kafka = Pattern.compile("bootstrap-servers: (\\S+)").matcher(config());
             assertThat(kafka.find()).isTrue();
-            assertThat(TopicReader.on(kafka.group(1)).awaitCount(2, START, "dev.events.shop"))
+            assertThat(TopicReader.on(kafka.group(1)).awaitCount(2, START_TIMEOUT, "dev.events.shop"))
                     .extracting(record -> TopicReader.text(record.value()))
                     .containsExactly("1", "2");
             dev.terminate();
-            dev.awaitExit(START);
+            dev.awaitExit(START_TIMEOUT);
         }
     }
 
-    private ChildJvm dev(Path classes) {
-        ChildJvm dev = ChildJvm.of(Child.MAIN)
+    private ChildJvm startDev(Path classes) {
+        ChildJvm dev = ChildJvm.of(ChildPart.MAIN_CLASS)
                 .classPath(classes)
                 .property("logback.configurationFile", "logback.xml")
                 .heap("768m")
                 .arguments("dev", "--data", directory.resolve("dev").toString())
                 .start();
-        dev.awaitLine("Ctrl-C stops it.", START);
+        dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
         return dev;
     }
 
@@ -146,7 +146,7 @@ class RollingUpgradeTest {
         return Files.readString(directory.resolve("dev/tailrace.yml"));
     }
 
-    private static Path released() {
+    private static Path releaseClassPath() {
         return Path.of(System.getProperty(RELEASE, ""), "*");
     }
 }

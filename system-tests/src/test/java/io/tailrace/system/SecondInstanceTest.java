@@ -22,24 +22,25 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class SecondInstanceTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
 
     @Test
     void reportsSharedStateDirectoryAndDuplicateInstanceId(Stack stack) {
-        Settings settings = Settings.of(stack, directory);
-        try (Part first = ready(Stage.ROUTER, settings)) {
-            try (Part second = Stage.ROUTER.make(settings.config())) {
+        PipelineSettings settings = PipelineSettings.of(stack, directory);
+        try (Part first = startAndAwaitReady(PipelineStage.ROUTER, settings)) {
+            try (Part second = PipelineStage.ROUTER.create(settings.config())) {
                 assertThatThrownBy(second::start)
                         .isInstanceOf(StartRefused.class)
                         .hasMessageContainingAll("router.state-directory", directory.toString(), "another router");
             }
-            try (Part second = ready(Stage.ROUTER, Settings.of(stack, directory.resolve("second")))) {
-                await().atMost(PATIENCE).until(() -> first.health().state() == Health.State.FAILED);
+            try (Part second =
+                    startAndAwaitReady(PipelineStage.ROUTER, PipelineSettings.of(stack, directory.resolve("second")))) {
+                await().atMost(TIMEOUT).until(() -> first.health().state() == Health.State.FAILED);
                 assertThat(first.health().detail()).contains("router.instance-id");
-                await().atMost(PATIENCE).until(() -> second.health().isReady());
+                await().atMost(TIMEOUT).until(() -> second.health().isReady());
             }
         }
     }
@@ -47,15 +48,15 @@ class SecondInstanceTest {
     @Test
     @Tag("long")
     void routersWithoutHostnameGetDistinctIdsAndAreReadyWithoutPartitions(Stack stack) throws Exception {
-        try (Part first = ready(Stage.ROUTER, withoutHostname(stack, "first"));
-                Part second = ready(Stage.ROUTER, withoutHostname(stack, "second"));
+        try (Part first = startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "first"));
+                Part second = startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "second"));
                 Admin admin = stack.admin()) {
             assertThat(admin.describeConsumerGroups(List.of(stack.namespace() + ".router"))
                             .all()
                             .get()
                             .values())
                     .allSatisfy(group -> assertThat(group.members()).hasSize(2));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> first.health().isReady() && second.health().isReady());
         }
     }
@@ -63,9 +64,9 @@ class SecondInstanceTest {
     @Test
     @Tag("long")
     void lastOfTwoRoutersWritesTheCheckpoint(Stack stack) throws Exception {
-        try (Part first = ready(Stage.ROUTER, withoutHostname(stack, "first"));
-                Part second = ready(Stage.ROUTER, withoutHostname(stack, "second"))) {
-            await().atMost(PATIENCE)
+        try (Part first = startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "first"));
+                Part second = startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "second"))) {
+            await().atMost(TIMEOUT)
                     .until(() -> first.health().isReady() && second.health().isReady());
         }
         try (Admin admin = stack.admin()) {
@@ -75,31 +76,33 @@ class SecondInstanceTest {
                     .get();
             admin.deleteConsumerGroups(List.of(group)).all().get();
         }
-        ready(Stage.ROUTER, withoutHostname(stack, "third")).close();
+        startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "third"))
+                .close();
     }
 
     @Test
     @Tag("long")
     void standbyEnginePassesTheReadinessProbe(Stack stack) {
-        try (Pipeline pipeline = Pipeline.on(stack, settings -> settings).start(Stage.ENGINE)) {
-            Child standby = pipeline.startChild(Stage.ENGINE);
+        try (TestPipeline pipeline =
+                TestPipeline.migrated(stack, settings -> settings).start(PipelineStage.ENGINE)) {
+            ChildPart standby = pipeline.startChild(PipelineStage.ENGINE);
             standby.awaitReady();
             assertThat(standby.console()).contains("STANDBY");
-            assertThat(pipeline.health(Stage.ENGINE).isReady()).isTrue();
+            assertThat(pipeline.health(PipelineStage.ENGINE).isReady()).isTrue();
         }
     }
 
-    private Settings withoutHostname(Stack stack, String machine) {
-        return Settings.of(stack, directory.resolve(machine))
+    private PipelineSettings withoutHostname(Stack stack, String machine) {
+        return PipelineSettings.of(stack, directory.resolve(machine))
                 .with("router.instance-id", "${HOSTNAME:-tailrace-1}")
                 .with("router.threads", "1")
                 .with("topics.partitions", "1");
     }
 
-    private static Part ready(Stage stage, Settings settings) {
-        Part part = stage.make(settings.config());
+    private static Part startAndAwaitReady(PipelineStage stage, PipelineSettings settings) {
+        Part part = stage.create(settings.config());
         part.start();
-        await().atMost(PATIENCE).until(() -> part.health().isReady());
+        await().atMost(TIMEOUT).until(() -> part.health().isReady());
         return part;
     }
 }

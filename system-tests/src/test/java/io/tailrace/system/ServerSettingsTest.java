@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.command.Commands;
+import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -44,10 +44,10 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class ServerSettingsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Path PGBOUNCER = Path.of("/usr/sbin/pgbouncer");
 
-    private static final String HOSTILE = """
+    private static final String UNUSUAL_DEFAULTS = """
             array_nulls = off; backslash_quote = off; bytea_output = escape; check_function_bodies = off; client_encoding = LATIN1;
             client_min_messages = debug1; DateStyle = 'German, DMY'; default_transaction_deferrable = on;
             default_transaction_isolation = serializable; enable_indexscan = off; enable_tidscan = off; exit_on_error = on;
@@ -60,20 +60,22 @@ class ServerSettingsTest {
 
     @Test
     void pipelineWorksWithUnusualDefaults(Stack stack) throws Exception {
-        try (Pipeline pipeline = hostile(stack)) {
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             migrate(pipeline.config());
-            pipeline.start(Stage.EXECUTOR, Stage.ROUTER, Stage.ENGINE);
-            mainJob(stack, pipeline);
+            pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ROUTER, PipelineStage.ENGINE);
+            runWorkload(stack, pipeline);
         }
     }
 
     @Test
     @Tag("ci")
     void migrationAndEngineWorkWithReadOnlyDefault(Stack stack) throws Exception {
-        try (Pipeline pipeline = hostile(stack)) {
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " SET default_transaction_read_only = on");
             migrate(pipeline.config());
-            assertThat(pipeline.start(Stage.ENGINE).health(Stage.ENGINE).isReady())
+            assertThat(pipeline.start(PipelineStage.ENGINE)
+                            .health(PipelineStage.ENGINE)
+                            .isReady())
                     .isTrue();
         }
     }
@@ -83,33 +85,35 @@ class ServerSettingsTest {
     void everythingExceptEngineWorksThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
         int port = freePort();
-        Process pooler = pgBouncer(stack, directory, port);
-        try (Pipeline pipeline = hostile(stack)) {
+        Process pooler = startPgBouncer(stack, directory, port);
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
-            TailraceConfig pooled = at(pipeline, port).config();
-            await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertNothingLeaked(pooled));
+            TailraceConfig pooled = withPort(pipeline, port).config();
+            await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> assertNoSessionSettingsLeaked(pooled));
             migrate(pooled);
-            assertThatThrownBy(() -> pipeline.start(Stage.ENGINE)).hasMessageContainingAll("pooler", "source.port");
-            at(pipeline.stop(Stage.ENGINE), stack.postgres().port()).start(Stage.ROUTER, Stage.ENGINE);
-            mainJob(stack, at(pipeline, port).start(Stage.EXECUTOR));
+            assertThatThrownBy(() -> pipeline.start(PipelineStage.ENGINE))
+                    .hasMessageContainingAll("pooler", "source.port");
+            withPort(pipeline.stop(PipelineStage.ENGINE), stack.postgres().port())
+                    .start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            runWorkload(stack, withPort(pipeline, port).start(PipelineStage.EXECUTOR));
             try (ChildJvm check = pipeline.cli("db", "check")) {
-                assertThat(check.awaitExit(PATIENCE)).as("%s", check.output()).isZero();
+                assertThat(check.awaitExit(TIMEOUT)).as("%s", check.output()).isZero();
             }
-            pipeline.stop(Stage.ENGINE);
-            await().atMost(PATIENCE)
-                    .until(() -> App.attach(stack)
-                                    .number(
+            pipeline.stop(PipelineStage.ENGINE);
+            await().atMost(TIMEOUT)
+                    .until(() -> TestApplication.attach(stack)
+                                    .queryLong(
                                             "SELECT count(*) FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE locktype = 'advisory' AND datname = current_database()")
                             == 0);
             for (int i = 0; i < 10; i++) {
-                assertNothingLeaked(pooled);
+                assertNoSessionSettingsLeaked(pooled);
             }
         } finally {
             pooler.destroyForcibly();
         }
     }
 
-    private static void assertNothingLeaked(TailraceConfig pooled) throws SQLException {
+    private static void assertNoSessionSettingsLeaked(TailraceConfig pooled) throws SQLException {
         try (Connection other = DriverManager.getConnection(
                         pooled.source().jdbcUrl(), pooled.source().user(), "");
                 ResultSet row = other.createStatement()
@@ -121,64 +125,66 @@ class ServerSettingsTest {
         }
     }
 
-    private static void mainJob(Stack stack, Pipeline pipeline) throws Exception {
-        App app = App.attach(stack);
+    private static void runWorkload(Stack stack, TestPipeline pipeline) throws Exception {
+        TestApplication app = TestApplication.attach(stack);
         stack.execute(
                 "INSERT INTO tailrace.outbox (event_name, ordering_key, payload_binary) VALUES ('a.b', 'k', 'Hello!'), ('a.b', 'k', 'Hello')");
-        app.command("k", "{\"n\":0,\"fail\":1,\"sleepMs\":0}");
+        app.insertCommand("k", "{\"n\":0,\"fail\":1,\"sleepMs\":0}");
         for (int n = 1; n < 10; n++) {
-            app.command("k", "{\"n\":%d,\"fail\":0,\"sleepMs\":0}".formatted(n));
+            app.insertCommand("k", "{\"n\":%d,\"fail\":0,\"sleepMs\":0}".formatted(n));
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(stack.reader().read(pipeline.destination("a")))
                         .extracting(record -> new String(record.value(), StandardCharsets.UTF_8))
                         .containsExactly("Hello!", "Hello"));
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(app.effectsOf("k")).hasSize(10).isSorted());
-        assertThat(app.text("SELECT string_agg(DISTINCT seen, ' | ') FROM app.effect"))
+        assertThat(app.queryString("SELECT string_agg(DISTINCT seen, ' | ') FROM app.effect"))
                 .isEqualTo("read committed/local/1-2/app, tailrace, pg_catalog");
-        Commands commands = new Commands(pipeline.config().source());
-        assertThat(commands.count(Optional.of("shop.*"))).containsValue(10L);
+        CommandAdmin commands = new CommandAdmin(pipeline.config().source());
+        assertThat(commands.countByStatus(Optional.of("shop.*"))).containsValue(10L);
 
         stack.execute("UPDATE tailrace.internal_command SET completed_at = '2000-01-01', run_at = '2000-01-01'");
-        Rhythm now = new Rhythm(Duration.ZERO, PATIENCE, PATIENCE, Duration.ZERO, Duration.ofMillis(200));
-        SimpleMeterRegistry one = new SimpleMeterRegistry();
-        SimpleMeterRegistry two = new SimpleMeterRegistry();
-        try (Upkeep first = new Upkeep(pipeline.config(), now, one, Clock.systemUTC());
-                Upkeep second = new Upkeep(pipeline.config(), now, two, Clock.systemUTC())) {
+        Rhythm schedule = new Rhythm(Duration.ZERO, TIMEOUT, TIMEOUT, Duration.ZERO, Duration.ofMillis(200));
+        SimpleMeterRegistry firstMeters = new SimpleMeterRegistry();
+        SimpleMeterRegistry secondMeters = new SimpleMeterRegistry();
+        try (Upkeep first = new Upkeep(pipeline.config(), schedule, firstMeters, Clock.systemUTC());
+                Upkeep second = new Upkeep(pipeline.config(), schedule, secondMeters, Clock.systemUTC())) {
             first.start();
             second.start();
-            await().atMost(PATIENCE).until(() -> app.number("SELECT count(*) FROM tailrace.internal_command") == 0);
-            assertThat(List.of(one, two))
+            await().atMost(TIMEOUT).until(() -> app.queryLong("SELECT count(*) FROM tailrace.internal_command") == 0);
+            assertThat(List.of(firstMeters, secondMeters))
                     .extracting(meters ->
                             meters.get("tailrace.upkeep.on.duty").gauge().value())
                     .containsExactlyInAnyOrder(0.0, 1.0);
             await("the upkeep lock does not hold back vacuum")
-                    .atMost(PATIENCE)
-                    .until(() -> app.number("SELECT count(backend_xmin) FROM pg_stat_activity JOIN pg_locks USING (pid)"
-                                    + " WHERE locktype = 'advisory' AND datname = current_database()")
-                            == 0);
+                    .atMost(TIMEOUT)
+                    .until(() ->
+                            app.queryLong("SELECT count(backend_xmin) FROM pg_stat_activity JOIN pg_locks USING (pid)"
+                                            + " WHERE locktype = 'advisory' AND datname = current_database()")
+                                    == 0);
         }
     }
 
-    private static Pipeline hostile(Stack stack) throws SQLException {
-        App.on(stack);
+    private static TestPipeline pipelineWithUnusualDefaults(Stack stack) throws SQLException {
+        TestApplication.create(stack);
         String role = stack.namespace();
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN SUPERUSER",
                 "CREATE FUNCTION app.pg_is_in_recovery() RETURNS boolean RETURN true",
                 "ALTER TABLE app.effect ADD seen text DEFAULT concat_ws('/', current_setting('transaction_isolation'),"
                         + " current_setting('synchronous_commit'), interval '14 months', replace(current_setting('search_path'), '\"', ''))");
-        stack.execute(Stream.of(HOSTILE.split(";"))
+        stack.execute(Stream.of(UNUSUAL_DEFAULTS.split(";"))
                 .map(setting -> "ALTER ROLE " + role + " SET " + setting)
                 .toArray(String[]::new));
-        return Pipeline.unmigrated(
+        return TestPipeline.unmigrated(
                 stack, settings -> settings.with("source.user", role).route("a.*"));
     }
 
     private static void migrate(TailraceConfig config) throws SQLException {
-        try (Connection session = Sessions.of(config.source(), Purpose.SCHEMA).open()) {
+        try (Connection session =
+                Sessions.of(config.source(), SessionPurpose.SCHEMA).open()) {
             Schema.migrate(
                     session,
                     TableNames.DEFAULT,
@@ -188,8 +194,8 @@ class ServerSettingsTest {
         }
     }
 
-    private static Pipeline at(Pipeline pipeline, int port) {
-        return pipeline.change(settings -> settings.with("source.port", Integer.toString(port)));
+    private static TestPipeline withPort(TestPipeline pipeline, int port) {
+        return pipeline.configure(settings -> settings.with("source.port", Integer.toString(port)));
     }
 
     private static int freePort() throws IOException {
@@ -198,7 +204,7 @@ class ServerSettingsTest {
         }
     }
 
-    private static Process pgBouncer(Stack stack, Path directory, int port) throws IOException {
+    private static Process startPgBouncer(Stack stack, Path directory, int port) throws IOException {
         Path file = Files.writeString(directory.resolve("pgbouncer.ini"), """
                 [databases]
                 * = host=127.0.0.1 port=%s user=%s

@@ -29,27 +29,27 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class TopicChangesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KEYS = 12;
 
     private final List<CommandExecutor> executors = new ArrayList<>();
-    private App app;
-    private Pipeline pipeline;
+    private TestApplication app;
+    private TestPipeline pipeline;
     private Admin admin;
     private String sales;
 
     @BeforeEach
     void start(Stack stack) throws Exception {
-        app = App.on(stack);
+        app = TestApplication.create(stack);
         admin = stack.admin();
-        pipeline = Pipeline.on(
+        pipeline = TestPipeline.migrated(
                 stack,
                 settings -> settings.route("sales.*")
                         .route("stock.*")
-                        .session(Duration.ofSeconds(6))
+                        .sessionTimeout(Duration.ofSeconds(6))
                         .subscription("billing", "sales.*")
                         .with("subscriptions.billing.from", "latest"));
-        pipeline.start(Stage.ROUTER, Stage.ENGINE);
+        pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
         sales = pipeline.destination("sales");
         startExecutor();
         publish("sales.order", 1);
@@ -66,7 +66,7 @@ class TopicChangesTest {
     @Test
     @Tag("ci")
     void addedPartitionsAreReadInOrder() throws Exception {
-        raise(sales, 6);
+        increasePartitions(sales, 6);
         publish("sales.order", 2);
         awaitHandled(1, 2);
 
@@ -77,7 +77,7 @@ class TopicChangesTest {
                         "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) SELECT 'sales.order', 'k' || k,"
                                 + " json_build_object('n', 3, 'sleepMs', 100) FROM generate_series(1, " + KEYS + ") k");
         awaitRouted(sales, 3);
-        raise(sales, 12);
+        increasePartitions(sales, 12);
         publish("sales.order", 4);
         awaitRouted(sales, 4);
         startExecutor();
@@ -87,13 +87,13 @@ class TopicChangesTest {
     @Test
     @Tag("long")
     void recreatedTopicIsReadFromItsFirstRecord() throws Exception {
-        recreate();
+        recreateSalesTopic();
         publish("sales.order", 2);
         publish("sales.order", 3);
         awaitHandled(1, 2, 3);
 
         stopExecutors();
-        recreate();
+        recreateSalesTopic();
         publish("sales.order", 4);
         awaitRouted(sales, 1);
         startExecutor();
@@ -105,7 +105,7 @@ class TopicChangesTest {
     void addedPatternStartsAtTheEndBesideAnOlderExecutor() throws Exception {
         publish("stock.moved", 2);
         awaitRouted(pipeline.destination("stock"), 1);
-        pipeline.change(settings -> settings.subscription("billing", "sales.*", "stock.*"));
+        pipeline.configure(settings -> settings.subscription("billing", "sales.*", "stock.*"));
         startExecutor();
         publish("stock.moved", 3);
         awaitHandled(1, 3);
@@ -116,9 +116,9 @@ class TopicChangesTest {
     @Tag("long")
     void olderExecutorSkipsNoEventOfAnAddedPattern() throws Exception {
         stopExecutors();
-        pipeline.change(settings -> settings.subscription("billing", "sales.order"));
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
         startExecutor();
-        pipeline.change(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
         startExecutor();
         publish("sales.refund", 2);
         publish("sales.order", 3);
@@ -133,7 +133,7 @@ class TopicChangesTest {
     @Tag("ci")
     void expiredOffsetsAreRestored() throws Exception {
         stopExecutors();
-        pipeline.stop(Stage.ROUTER);
+        pipeline.stop(PipelineStage.ROUTER);
         Namespace namespace = pipeline.config().namespace();
         String source = pipeline.config().source().name();
         for (String group : List.of(
@@ -141,14 +141,14 @@ class TopicChangesTest {
                 namespace.executorGroup("commands", source),
                 namespace.executorGroup("billing", source))) {
             // Kafka refuses until the session of the static member has ended.
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptions()
                     .untilAsserted(() ->
                             admin.deleteConsumerGroups(List.of(group)).all().get());
         }
         pipeline.stack().execute("DELETE FROM tailrace.delivery");
         publish("sales.order", 2);
-        pipeline.start(Stage.ROUTER);
+        pipeline.start(PipelineStage.ROUTER);
         awaitRouted(sales, 2);
         startExecutor();
         awaitHandled(1, 2);
@@ -159,51 +159,51 @@ class TopicChangesTest {
     @Tag("long")
     void toleratesAddedPartitionsOnTopicsWithoutConsumerGroup() throws Exception {
         Topics topics = pipeline.topics();
-        String letters = topics.deadLetters(Topics.EVENTS);
-        for (String topic : List.of(letters, topics.auditFeed(), topics.operations(), topics.positions())) {
-            raise(topic, 7);
+        String deadLetterTopic = topics.deadLetters(Topics.EVENTS);
+        for (String topic : List.of(deadLetterTopic, topics.auditFeed(), topics.operations(), topics.positions())) {
+            increasePartitions(topic, 7);
         }
-        pipeline.stop(Stage.ENGINE).start(Stage.ENGINE);
+        pipeline.stop(PipelineStage.ENGINE).start(PipelineStage.ENGINE);
         stopExecutors();
         startExecutor();
         publish("unrouted.event", 0);
         publish("sales.order", 2);
         awaitHandled(1, 2);
-        assertThat(pipeline.stack().reader().awaitCount(KEYS, PATIENCE, letters))
+        assertThat(pipeline.stack().reader().awaitCount(KEYS, TIMEOUT, deadLetterTopic))
                 .allMatch(each -> each.partition() < 3);
         for (String topic : List.of(topics.operations(), topics.positions())) {
             assertThat(pipeline.stack().reader().read(topic)).allMatch(each -> each.partition() == 0);
         }
     }
 
-    private void recreate() throws Exception {
-        pipeline.stop(Stage.ROUTER);
+    private void recreateSalesTopic() throws Exception {
+        pipeline.stop(PipelineStage.ROUTER);
         admin.deleteTopics(List.of(sales)).all().get();
         admin.createTopics(List.of(new NewTopic(sales, 2, (short) 1))).all().get();
-        pipeline.start(Stage.ROUTER);
+        pipeline.start(PipelineStage.ROUTER);
     }
 
     /** Also restarts the router, whose producer would notice the new partitions only after minutes. */
-    private void raise(String topic, int partitions) throws Exception {
+    private void increasePartitions(String topic, int partitions) throws Exception {
         admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
                 .all()
                 .get();
-        pipeline.stop(Stage.ROUTER).start(Stage.ROUTER);
+        pipeline.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
     }
 
     private void publish(String name, int n) throws SQLException {
         for (int key = 1; key <= KEYS; key++) {
-            app.event(name, "k" + key, n);
+            app.insertEvent(name, "k" + key, n);
         }
     }
 
     private void awaitRouted(String topic, int perKey) throws Exception {
-        await().atMost(PATIENCE).until(() -> admin.listTopics().names().get().contains(topic));
-        pipeline.stack().reader().awaitCount(perKey * KEYS, PATIENCE, topic);
+        await().atMost(TIMEOUT).until(() -> admin.listTopics().names().get().contains(topic));
+        pipeline.stack().reader().awaitCount(perKey * KEYS, TIMEOUT, topic);
     }
 
     private void awaitHandled(Integer... numbers) throws SQLException {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .failFast(this::assertNoneFailed)
                 .until(() -> app.effects().size() >= numbers.length * KEYS);
         for (int key = 1; key <= KEYS; key++) {
@@ -223,7 +223,7 @@ class TopicChangesTest {
                 Clock.systemUTC());
         executors.add(executor);
         executor.start();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .failFast(this::assertNoneFailed)
                 .until(() -> executor.health().isReady());
     }

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 public final class ReleasedSurface {
 
     private static final Path DIRECTORY = Path.of("../docs/reference/released");
-    private static final boolean RECORDS = System.getProperty("surface.record") != null;
+    private static final boolean RECORDING = System.getProperty("surface.record") != null;
     private static final String MUST = ": must ";
 
     private final Path file;
@@ -50,16 +50,16 @@ public final class ReleasedSurface {
      *
      * @throws AssertionError if a feature was removed or a requirement added; nothing is recorded then
      */
-    public void holds(Collection<String> today) throws IOException {
+    public void assertCompatible(Collection<String> current) throws IOException {
         List<String> released = recorded();
-        List<String> mine = released.stream().filter(this::isMine).toList();
-        String problems = problems(mine, today);
+        List<String> selected = released.stream().filter(this::isSelected).toList();
+        String problems = problems(selected, current);
         if (!problems.isEmpty()) {
             throw new AssertionError(problems);
         }
-        if (RECORDS) {
-            TreeSet<String> lines = new TreeSet<>(today);
-            released.stream().filter(line -> !isMine(line)).forEach(lines::add);
+        if (RECORDING) {
+            TreeSet<String> lines = new TreeSet<>(current);
+            released.stream().filter(line -> !isSelected(line)).forEach(lines::add);
             Files.createDirectories(DIRECTORY);
             Files.writeString(file, String.join("\n", lines) + "\n");
         }
@@ -67,38 +67,38 @@ public final class ReleasedSurface {
 
     /** Returns the released lines of the selected subjects. */
     public List<String> lines() throws IOException {
-        return recorded().stream().filter(this::isMine).toList();
+        return recorded().stream().filter(this::isSelected).toList();
     }
 
     private List<String> recorded() throws IOException {
-        return RECORDS && !Files.exists(file) ? List.of() : Files.readAllLines(file);
+        return RECORDING && !Files.exists(file) ? List.of() : Files.readAllLines(file);
     }
 
-    private String problems(List<String> released, Collection<String> today) {
-        List<String> gone = released.stream()
-                .filter(line -> !line.contains(MUST) && !today.contains(line))
+    private String problems(List<String> released, Collection<String> current) {
+        List<String> removed = released.stream()
+                .filter(line -> !line.contains(MUST) && !current.contains(line))
                 .toList();
-        List<String> asked = today.stream()
+        List<String> newRequirements = current.stream()
                 .filter(line -> line.contains(MUST) && !released.contains(line))
                 .filter(line -> released.stream().anyMatch(old -> subject(old).equals(subject(line))))
                 .sorted()
                 .toList();
         List<String> text = new ArrayList<>();
-        if (!gone.isEmpty()) {
+        if (!removed.isEmpty()) {
             text.add("Removed or changed since the release:");
-            gone.forEach(line -> text.add("  " + line));
+            removed.forEach(line -> text.add("  " + line));
             text.add("Users rely on these lines of " + file.getFileName()
                     + ". Restore them; a replacement may be added alongside.");
         }
-        if (!asked.isEmpty()) {
+        if (!newRequirements.isEmpty()) {
             text.add("New requirements since the release:");
-            asked.forEach(line -> text.add("  " + line));
+            newRequirements.forEach(line -> text.add("  " + line));
             text.add("These break existing users. Remove each requirement or provide a default.");
         }
         return String.join("\n", text);
     }
 
-    private boolean isMine(String line) {
+    private boolean isSelected(String line) {
         return subjects.matcher(subject(line)).matches();
     }
 

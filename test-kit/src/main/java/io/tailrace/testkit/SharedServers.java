@@ -36,7 +36,7 @@ final class SharedServers {
     }
 
     /** Restarts any server that a failed test left stopped. */
-    synchronized void mend() {
+    synchronized void ensureRunning() {
         if (postgres != null) {
             postgres.start();
         }

@@ -1,7 +1,7 @@
 package io.tailrace.testkit;
 
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.Sql;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -44,7 +44,7 @@ public final class Stack {
 
     private final String namespace;
     private @Nullable String database;
-    private boolean topicsMade;
+    private boolean kafkaUsed;
 
     /** The process id keeps namespaces unique if two JVMs share a broker. */
     Stack() {
@@ -96,13 +96,13 @@ public final class Stack {
 
     /** Runs statements, each in a transaction of its own. */
     public void execute(String... statements) throws SQLException {
-        new Sql(jdbcUrl()).execute(statements);
+        new SqlRunner(jdbcUrl()).execute(statements);
     }
 
     /** Returns the value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
         synchronized (this) {
-            topicsMade = true;
+            kafkaUsed = true;
         }
         return kafka().bootstrapServers();
     }
@@ -111,8 +111,8 @@ public final class Stack {
     public String createTopic(String name, int partitions, Map<String, String> settings) {
         String topic = namespace + "." + name;
         try (Admin admin = admin()) {
-            NewTopic wanted = new NewTopic(topic, partitions, (short) 1).configs(settings);
-            await("create topic " + topic, admin.createTopics(List.of(wanted)).all());
+            NewTopic newTopic = new NewTopic(topic, partitions, (short) 1).configs(settings);
+            await("create topic " + topic, admin.createTopics(List.of(newTopic)).all());
             // The broker learns of the topic a moment after the controller has created it.
             if (!Wait.until(Duration.ofSeconds(30), 1, () -> topicNames(admin).contains(topic))) {
                 throw new IllegalStateException("The broker does not list topic " + topic + " 30 s after its creation");
@@ -142,13 +142,13 @@ public final class Stack {
     /** Denies all writes to a topic, given by its full name, until {@link #allowWrites}. Other operations stay allowed. */
     public void forbidWrites(String topic) {
         ResourcePattern resource = new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL);
-        String everybody = "User:*";
+        String allUsers = "User:*";
         // Once a topic has an ACL, other operations must be allowed explicitly.
         List<AclBinding> rules = List.of(
                 new AclBinding(
-                        resource, new AccessControlEntry(everybody, "*", AclOperation.ALL, AclPermissionType.ALLOW)),
+                        resource, new AccessControlEntry(allUsers, "*", AclOperation.ALL, AclPermissionType.ALLOW)),
                 new AclBinding(
-                        resource, new AccessControlEntry(everybody, "*", AclOperation.WRITE, AclPermissionType.DENY)));
+                        resource, new AccessControlEntry(allUsers, "*", AclOperation.WRITE, AclPermissionType.DENY)));
         try (Admin admin = admin()) {
             await("forbid writes of " + topic, admin.createAcls(rules).all());
         }
@@ -174,11 +174,11 @@ public final class Stack {
     }
 
     void cleanUp() throws SQLException {
-        SharedServers.instance().mend();
+        SharedServers.instance().ensureRunning();
         boolean topics;
         boolean databases;
         synchronized (this) {
-            topics = topicsMade;
+            topics = kafkaUsed;
             databases = database != null;
         }
         if (databases) {
@@ -191,10 +191,10 @@ public final class Stack {
 
     /** Ends sessions, then drops slots, then databases. A leftover slot would retain the WAL of the whole server. */
     private void dropDatabases() throws SQLException {
-        String own = "'^" + Pattern.quote(namespace).replace("\\Q", "").replace("\\E", "") + "(_|$)'";
+        String namePattern = "'^" + Pattern.quote(namespace).replace("\\Q", "").replace("\\E", "") + "(_|$)'";
         try (Connection connection = DriverManager.getConnection(postgres().jdbcUrl());
                 Statement statement = connection.createStatement()) {
-            for (String name : names(statement, "SELECT datname FROM pg_database WHERE datname ~ " + own)) {
+            for (String name : names(statement, "SELECT datname FROM pg_database WHERE datname ~ " + namePattern)) {
                 statement.execute("ALTER DATABASE \"" + name + "\" ALLOW_CONNECTIONS false");
                 statement.execute(
                         "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '" + name + "'");
@@ -212,19 +212,19 @@ public final class Stack {
     }
 
     private static List<String> names(Statement statement, String query) throws SQLException {
-        return Sql.list(statement.getConnection(), query, row -> row.getString(1));
+        return SqlRunner.list(statement.getConnection(), query, row -> row.getString(1));
     }
 
     private void deleteTopics() {
-        Set<String> mine = topics();
+        Set<String> testTopics = topics();
         try (Admin admin = admin()) {
-            await("delete topics " + mine, admin.deleteTopics(mine).all());
+            await("delete topics " + testTopics, admin.deleteTopics(testTopics).all());
         }
     }
 
-    private static <T> T await(String action, Future<T> answer) {
+    private static <T> T await(String action, Future<T> future) {
         try {
-            return answer.get();
+            return future.get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("Cannot " + action, e.getCause());
         } catch (InterruptedException e) {

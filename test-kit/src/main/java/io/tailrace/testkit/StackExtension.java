@@ -21,12 +21,12 @@ final class StackExtension implements ParameterResolver {
     @Override
     public Stack resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getStore(NAMESPACE)
-                .getOrComputeIfAbsent(Stack.class, type -> new Held(new Stack()), Held.class)
+                .getOrComputeIfAbsent(Stack.class, type -> new StackResource(new Stack()), StackResource.class)
                 .stack();
     }
 
     /** JUnit closes this after the test's teardown. */
-    private record Held(Stack stack) implements AutoCloseable {
+    private record StackResource(Stack stack) implements AutoCloseable {
         @Override
         public void close() throws Exception {
             stack.cleanUp();

@@ -37,7 +37,7 @@ public final class TcpProxy implements AutoCloseable {
     private final Set<Socket> abandoned = ConcurrentHashMap.newKeySet();
     // Permanently silent connections, by the client port that the server sees.
     private final Set<Integer> silenced = ConcurrentHashMap.newKeySet();
-    private final Object gate = new Object();
+    private final Object lock = new Object();
     // Both guarded by gate.
     private State state = State.FORWARDING;
     private @Nullable ServerSocket listener;
@@ -46,7 +46,7 @@ public final class TcpProxy implements AutoCloseable {
         this.target = target;
         ServerSocket first = listen(0);
         this.port = first.getLocalPort();
-        synchronized (gate) {
+        synchronized (lock) {
             accept(first);
         }
     }
@@ -89,13 +89,13 @@ public final class TcpProxy implements AutoCloseable {
 
     /** Resets every connection and refuses new ones until {@link #resume}. */
     public void refuse() {
-        change(State.REFUSING);
+        setState(State.REFUSING);
         cutAll();
     }
 
     /** Delays all data in both directions until {@link #resume}, without closing connections. */
     public void silence() {
-        change(State.SILENT);
+        setState(State.SILENT);
     }
 
     /**
@@ -109,7 +109,7 @@ public final class TcpProxy implements AutoCloseable {
 
     /** Forwards again. */
     public void resume() {
-        change(State.FORWARDING);
+        setState(State.FORWARDING);
     }
 
     /** Counts the open connections. */
@@ -119,13 +119,13 @@ public final class TcpProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        change(State.CLOSED);
+        setState(State.CLOSED);
         abandoned.clear();
         cutAll();
     }
 
-    private void change(State next) {
-        synchronized (gate) {
+    private void setState(State next) {
+        synchronized (lock) {
             if (state == State.CLOSED) {
                 return;
             }
@@ -142,7 +142,7 @@ public final class TcpProxy implements AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException("Cannot open or close proxy port " + port, e);
             }
-            gate.notifyAll();
+            lock.notifyAll();
         }
     }
 
@@ -153,16 +153,16 @@ public final class TcpProxy implements AutoCloseable {
         return socket;
     }
 
-    /** The caller must hold {@link #gate}. */
+    /** The caller must hold {@link #lock}. */
     private void accept(ServerSocket socket) {
         listener = socket;
-        thread("proxy accept " + port, () -> {
+        startDaemon("proxy accept " + port, () -> {
             try {
                 while (true) {
                     Socket client = socket.accept();
-                    thread("proxy connect " + port, () -> connect(client));
+                    startDaemon("proxy connect " + port, () -> connect(client));
                 }
-            } catch (IOException closed) {
+            } catch (IOException e) {
                 // The listener was closed by refuse() or close().
             }
         });
@@ -172,7 +172,7 @@ public final class TcpProxy implements AutoCloseable {
         sockets.add(client);
         Socket server = new Socket();
         try {
-            if (!passGate(0)) {
+            if (!awaitForwarding(0)) {
                 reset(client);
                 return;
             }
@@ -181,54 +181,54 @@ public final class TcpProxy implements AutoCloseable {
             servers.put(client, server);
             client.setTcpNoDelay(true);
             server.setTcpNoDelay(true);
-            int link = server.getLocalPort();
-            thread("proxy out " + port, () -> pump(client, server, link));
-            thread("proxy back " + port, () -> pump(server, client, link));
+            int localPort = server.getLocalPort();
+            startDaemon("proxy out " + port, () -> pump(client, server, localPort));
+            startDaemon("proxy back " + port, () -> pump(server, client, localPort));
             // refuse() or close() may have run after the state check and before the server socket was registered.
-            synchronized (gate) {
+            synchronized (lock) {
                 if (state == State.REFUSING || state == State.CLOSED) {
                     reset(client);
                     reset(server);
                 }
             }
-        } catch (IOException unreachable) {
+        } catch (IOException e) {
             reset(client);
             reset(server);
         }
     }
 
     /** Copies one direction of a connection. Propagates the end of the stream, and resets both sockets after an error. */
-    private void pump(Socket from, Socket to, int link) {
+    private void pump(Socket from, Socket to, int localPort) {
         byte[] buffer = new byte[1 << 16];
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                if (!passGate(link)) {
+                if (!awaitForwarding(localPort)) {
                     break;
                 }
                 out.write(buffer, 0, count);
             }
-            passGate(link);
+            awaitForwarding(localPort);
             to.shutdownOutput();
             if (from.isOutputShutdown() || to.isInputShutdown()) {
                 from.close();
                 to.close();
-                forget(from);
-                forget(to);
+                unregister(from);
+                unregister(to);
             }
-        } catch (IOException broken) {
+        } catch (IOException e) {
             reset(from);
             reset(to);
         }
     }
 
     /** Blocks while the connection is silent. Returns false if the proxy is refusing or closed. */
-    private boolean passGate(int link) {
-        synchronized (gate) {
-            while (state == State.SILENT || (silenced.contains(link) && state != State.CLOSED)) {
+    private boolean awaitForwarding(int localPort) {
+        synchronized (lock) {
+            while (state == State.SILENT || (silenced.contains(localPort) && state != State.CLOSED)) {
                 try {
-                    gate.wait();
+                    lock.wait();
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return false;
@@ -242,21 +242,21 @@ public final class TcpProxy implements AutoCloseable {
         if (abandoned.contains(socket)) {
             return;
         }
-        forget(socket);
+        unregister(socket);
         try {
             socket.setSoLinger(true, 0);
             socket.close();
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The socket is already closed.
         }
     }
 
-    private void forget(Socket socket) {
+    private void unregister(Socket socket) {
         sockets.remove(socket);
         servers.remove(socket);
     }
 
-    private static void thread(String name, Runnable body) {
+    private static void startDaemon(String name, Runnable body) {
         Thread thread = new Thread(body, name);
         thread.setDaemon(true);
         thread.start();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicReader {
 
-    private static final Duration STUCK = Duration.ofSeconds(60);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
     private final String bootstrapServers;
     private final IsolationLevel isolation;
@@ -58,16 +58,16 @@ public final class TopicReader {
         }
         List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
         try (TopicScan scan = scan(topics)) {
-            scan.readTo(ends, STUCK, read::add);
+            scan.readTo(ends, READ_TIMEOUT, read::add);
         }
         read.removeIf(
                 each -> each.offset() >= ends.getOrDefault(new TopicPartition(each.topic(), each.partition()), 0L));
-        return inOrder(read);
+        return sorted(read);
     }
 
     /** Waits for at least {@code count} records and returns all records read. */
-    public List<ConsumerRecord<byte[], byte[]>> awaitCount(int count, Duration atMost, String... topics) {
-        return await("at least " + count + " records", read -> read.size() >= count, atMost, topics);
+    public List<ConsumerRecord<byte[], byte[]>> awaitCount(int count, Duration timeout, String... topics) {
+        return await("at least " + count + " records", read -> read.size() >= count, timeout, topics);
     }
 
     /**
@@ -76,39 +76,39 @@ public final class TopicReader {
      * @throws AssertionError after the timeout
      */
     public List<ConsumerRecord<byte[], byte[]>> await(
-            String wanted,
+            String description,
             Predicate<List<ConsumerRecord<byte[], byte[]>>> condition,
-            Duration atMost,
+            Duration timeout,
             String... topics) {
         List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
-        long deadline = System.nanoTime() + atMost.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         try (TopicScan scan = scan(topics)) {
             while (!condition.test(read)) {
                 if (System.nanoTime() > deadline) {
                     throw new AssertionError(String.format(
                             Locale.ROOT,
                             "Expected %s in %s within %d ms; read %d records",
-                            wanted,
+                            description,
                             String.join(", ", topics),
-                            TimeUnit.NANOSECONDS.toMillis(atMost.toNanos()),
+                            TimeUnit.NANOSECONDS.toMillis(timeout.toNanos()),
                             read.size()));
                 }
                 scan.poll().forEach(read::add);
             }
         }
-        return inOrder(read);
+        return sorted(read);
     }
 
     /** Returns the last value of a header as text, or null. */
-    public static @Nullable String header(ConsumerRecord<?, ?> of, String name) {
-        Header header = of.headers().lastHeader(name);
+    public static @Nullable String header(ConsumerRecord<?, ?> record, String name) {
+        Header header = record.headers().lastHeader(name);
         return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);
     }
 
     /** All headers as text, the last one of each name. */
-    public static Map<String, @Nullable String> headers(ConsumerRecord<?, ?> of) {
+    public static Map<String, @Nullable String> headers(ConsumerRecord<?, ?> record) {
         Map<String, @Nullable String> all = new HashMap<>();
-        of.headers()
+        record.headers()
                 .forEach(header -> all.put(
                         header.key(),
                         header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8)));
@@ -128,7 +128,7 @@ public final class TopicReader {
         return new TopicScan(bootstrapServers, List.of(topics), settings);
     }
 
-    private static List<ConsumerRecord<byte[], byte[]>> inOrder(List<ConsumerRecord<byte[], byte[]>> read) {
+    private static List<ConsumerRecord<byte[], byte[]>> sorted(List<ConsumerRecord<byte[], byte[]>> read) {
         return read.stream()
                 .sorted(Comparator.<ConsumerRecord<byte[], byte[]>, String>comparing(ConsumerRecord::topic)
                         .thenComparing(ConsumerRecord::partition)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ChildJvmTest {
 
-    private static final Duration AT_MOST = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /** Prints its settings, then counts forever. Exits with code 7 on SIGTERM. */
     public static final class Counter {
@@ -33,20 +33,20 @@ class ChildJvmTest {
                 .property("colour", "green")
                 .arguments("first")
                 .start()) {
-            assertThat(child.awaitLine("ready", AT_MOST)).startsWith("ready first green 6");
+            assertThat(child.awaitLine("ready", TIMEOUT)).startsWith("ready first green 6");
             child.terminate();
-            assertThat(child.awaitExit(AT_MOST)).isEqualTo(7);
+            assertThat(child.awaitExit(TIMEOUT)).isEqualTo(7);
         }
     }
 
     @Test
     void killSkipsShutdownHooks() {
         ChildJvm child = ChildJvm.of(Counter.class).arguments("x").start();
-        child.awaitLine("count", AT_MOST);
+        child.awaitLine("count", TIMEOUT);
         child.kill();
         assertThat(child.isAlive()).isFalse();
-        assertThat(child.awaitExit(AT_MOST)).isEqualTo(128 + 9);
-        assertThatThrownBy(() -> child.awaitLine("never", AT_MOST))
+        assertThat(child.awaitExit(TIMEOUT)).isEqualTo(128 + 9);
+        assertThatThrownBy(() -> child.awaitLine("never", TIMEOUT))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("ended without a line with \"never\"")
                 .hasMessageContaining("count 0");
@@ -55,12 +55,12 @@ class ChildJvmTest {
     @Test
     void pausesAndResumesProcess() throws Exception {
         try (ChildJvm child = ChildJvm.of(Counter.class).arguments("x").start()) {
-            child.awaitLine("count 3", AT_MOST);
+            child.awaitLine("count 3", TIMEOUT);
             child.pause();
-            Awaitility.await().atMost(AT_MOST).until(() -> state(child).equals("T"));
+            Awaitility.await().atMost(TIMEOUT).until(() -> state(child).equals("T"));
             int before = child.output().size();
             child.resume();
-            child.awaitLine("count " + (before + 5), AT_MOST);
+            child.awaitLine("count " + (before + 5), TIMEOUT);
             child.pause();
         }
     }

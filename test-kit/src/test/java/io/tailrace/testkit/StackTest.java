@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class StackTest {
 
-    private static final Duration AT_MOST = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Set<String> NAMESPACES = new HashSet<>();
 
     /** The second repetition checks that the first one's leftovers were removed. */
@@ -60,7 +60,7 @@ class StackTest {
                     .contains("aborted");
 
             CompletableFuture<List<String>> waiting =
-                    CompletableFuture.supplyAsync(() -> values(stack.reader().awaitCount(5, AT_MOST, topic)));
+                    CompletableFuture.supplyAsync(() -> values(stack.reader().awaitCount(5, TIMEOUT, topic)));
             send(producer, topic, true, "e");
             assertThat(waiting.join()).containsExactlyInAnyOrder("a", "b", "c", "d", "e");
         }

@@ -21,14 +21,14 @@ class TcpProxyTest {
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             String url = stack.jdbcUrl().replace(":" + stack.postgres().port() + "/", ":" + proxy.port() + "/");
             Connection cut = DriverManager.getConnection(url);
-            assertThat(one(cut)).isEqualTo(1);
+            assertThat(selectOne(cut)).isEqualTo(1);
             // The driver may have tried once with encryption first.
             Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> proxy.connections() == 1);
 
             proxy.cutAll();
-            assertThatThrownBy(() -> one(cut)).isInstanceOf(SQLException.class);
+            assertThatThrownBy(() -> selectOne(cut)).isInstanceOf(SQLException.class);
             try (Connection next = DriverManager.getConnection(url)) {
-                assertThat(one(next)).isEqualTo(1);
+                assertThat(selectOne(next)).isEqualTo(1);
             }
 
             proxy.refuse();
@@ -43,7 +43,7 @@ class TcpProxyTest {
                 proxy.silence();
                 CompletableFuture<Integer> late = CompletableFuture.supplyAsync(() -> {
                     try {
-                        return one(kept);
+                        return selectOne(kept);
                     } catch (SQLException e) {
                         throw new IllegalStateException(e);
                     }
@@ -56,7 +56,7 @@ class TcpProxyTest {
         }
     }
 
-    private static int one(Connection connection) throws SQLException {
+    private static int selectOne(Connection connection) throws SQLException {
         try (var rows = connection.createStatement().executeQuery("SELECT 1")) {
             rows.next();
             return rows.getInt(1);

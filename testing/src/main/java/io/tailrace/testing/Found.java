@@ -12,26 +12,26 @@ import java.util.stream.Collectors;
  */
 public final class Found<R extends Named> extends AbstractList<R> {
 
-    private final String what;
+    private final String description;
     private final List<R> rows;
-    private final List<R> all;
+    private final List<R> unfiltered;
 
-    Found(String what, List<R> all) {
-        this(what, all, all);
+    Found(String description, List<R> unfiltered) {
+        this(description, unfiltered, unfiltered);
     }
 
-    private Found(String what, List<R> rows, List<R> all) {
-        this.what = what;
+    private Found(String description, List<R> rows, List<R> unfiltered) {
+        this.description = description;
         this.rows = List.copyOf(rows);
-        this.all = List.copyOf(all);
+        this.unfiltered = List.copyOf(unfiltered);
     }
 
     /** Returns the entries with exactly this name. */
     public Found<R> named(String name) {
         return new Found<>(
-                what + " named '" + name + "'",
+                description + " named '" + name + "'",
                 rows.stream().filter(row -> row.name().equals(name)).toList(),
-                all);
+                unfiltered);
     }
 
     /**
@@ -41,7 +41,8 @@ public final class Found<R extends Named> extends AbstractList<R> {
      */
     public R only() {
         if (rows.size() != 1) {
-            throw new AssertionError("expected one " + what + ", there " + count(rows.size()) + "." + listed());
+            throw new AssertionError(
+                    "expected one " + description + ", there " + describeCount(rows.size()) + "." + describeAll());
         }
         return rows.get(0);
     }
@@ -53,15 +54,16 @@ public final class Found<R extends Named> extends AbstractList<R> {
      */
     public void none() {
         if (!rows.isEmpty()) {
-            throw new AssertionError("expected no " + what + ", there " + count(rows.size()) + "." + listed());
+            throw new AssertionError(
+                    "expected no " + description + ", there " + describeCount(rows.size()) + "." + describeAll());
         }
     }
 
     @Override
     public R get(int index) {
         if (index < 0 || index >= rows.size()) {
-            throw new IndexOutOfBoundsException(
-                    "there is no " + what + " at index " + index + ", there " + count(rows.size()) + "." + listed());
+            throw new IndexOutOfBoundsException("there is no " + description + " at index " + index + ", there "
+                    + describeCount(rows.size()) + "." + describeAll());
         }
         return rows.get(index);
     }
@@ -71,13 +73,13 @@ public final class Found<R extends Named> extends AbstractList<R> {
         return rows.size();
     }
 
-    private static String count(int rows) {
+    private static String describeCount(int rows) {
         return rows == 0 ? "is none" : rows == 1 ? "is one" : "are " + rows;
     }
 
-    private String listed() {
-        return all.isEmpty()
+    private String describeAll() {
+        return unfiltered.isEmpty()
                 ? " There are no other entries."
-                : all.stream().map(row -> "\n  " + row).collect(Collectors.joining("", " All entries:", ""));
+                : unfiltered.stream().map(row -> "\n  " + row).collect(Collectors.joining("", " All entries:", ""));
     }
 }

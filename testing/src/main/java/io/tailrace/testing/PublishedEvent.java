@@ -2,7 +2,7 @@ package io.tailrace.testing;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.payload.Payloads;
+import io.tailrace.executor.payload.PayloadMapping;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -28,12 +28,12 @@ public record PublishedEvent(
 
     /** Deserializes the JSON payload with the handlers' default mapper. */
     public <T> T payloadAs(Class<T> type) {
-        return payloadAs(type, Payloads.DEFAULT);
+        return payloadAs(type, PayloadMapping.DEFAULT);
     }
 
     /** Deserializes the JSON payload with the given mapper. */
     public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
-        return Content.as(type, mapper, content.payload(), this);
+        return RowJson.readPayload(type, mapper, content.payload(), this);
     }
 
     @Override

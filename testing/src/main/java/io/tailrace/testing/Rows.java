@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The SQL that {@link TailraceTesting} runs on the outbox and command tables. Never ends a transaction. Immutable. */
 final class Rows {
 
-    private static final String CARRIED =
+    private static final String CONTENT_COLUMNS =
             "ordering_key, payload::text, payload_binary, content_type, headers::text, tenant_id, user_id, user_roles,"
                     + " correlation_id, causation_id, traceparent";
 
@@ -37,7 +37,7 @@ final class Rows {
                 AND NOT EXISTS (SELECT FROM %s p WHERE p.subscription = 'commands' AND p.name = c.command_name)
             ORDER BY due_at, created_at, id""";
 
-    private static final String MOVE = """
+    private static final String SHIFT_DUE_TIMES = """
             UPDATE %s SET run_at = run_at + ? * interval '1 microsecond', not_before = not_before + ? * interval '1 microsecond'
             WHERE id = ? RETURNING id""";
 
@@ -49,7 +49,7 @@ final class Rows {
         this.commands = names.qualified(names.internalCommand());
     }
 
-    interface Reader<T> {
+    interface ResultMapper<T> {
         T read(ResultSet row) throws SQLException;
     }
 
@@ -70,23 +70,23 @@ final class Rows {
     List<ScheduledCommand> commands(Connection connection) throws SQLException {
         String sql =
                 "SELECT id, command_name, %s, run_at, dedup_key, status, attempts, last_error FROM %s ORDER BY created_at, id";
-        return list(connection, sql.formatted(CARRIED, commands), Rows::command);
+        return list(connection, sql.formatted(CONTENT_COLUMNS, commands), Rows::readCommand);
     }
 
     List<PublishedEvent> events(Connection connection) throws SQLException {
         String sql = "SELECT id, event_name, %s, event_version FROM %s ORDER BY occurred_at, id";
-        return list(connection, sql.formatted(CARRIED, names.qualified(names.outbox())), Rows::event);
+        return list(connection, sql.formatted(CONTENT_COLUMNS, names.qualified(names.outbox())), Rows::readEvent);
     }
 
     /** @param by the latest due time to include; null for the database's current time */
-    List<Due> due(Connection connection, @Nullable Instant by) throws SQLException {
+    List<Due> findDue(Connection connection, @Nullable Instant by) throws SQLException {
         String sql = DUE.formatted(DUE_COLUMNS, commands, names.qualified("pause"));
-        return list(connection, sql, Rows::dueOf, by == null ? null : by.atOffset(ZoneOffset.UTC));
+        return list(connection, sql, Rows::readDueCommand, by == null ? null : by.atOffset(ZoneOffset.UTC));
     }
 
-    Optional<Due> one(Connection connection, UUID id) throws SQLException {
+    Optional<Due> findById(Connection connection, UUID id) throws SQLException {
         String sql = "SELECT " + DUE_COLUMNS + " FROM " + commands + " WHERE id = ?";
-        return list(connection, sql, Rows::dueOf, id).stream().findFirst();
+        return list(connection, sql, Rows::readDueCommand, id).stream().findFirst();
     }
 
     /** Returns the place after the highest one in the table. */
@@ -97,71 +97,71 @@ final class Rows {
 
     /** Returns the database's real time, regardless of the test clock. */
     Instant now(Connection connection) throws SQLException {
-        return list(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> instant(row, "now"))
+        return list(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> readInstant(row, "now"))
                 .get(0);
     }
 
     /** Shifts the times at which a command and its retry are due. */
-    void move(Connection connection, UUID id, Duration by) throws SQLException {
+    void shiftDueTimes(Connection connection, UUID id, Duration by) throws SQLException {
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.EPOCH.plus(by));
-        list(connection, MOVE.formatted(commands), row -> true, micros, micros, id);
+        list(connection, SHIFT_DUE_TIMES.formatted(commands), row -> true, micros, micros, id);
     }
 
     /** Returns when a waiting command is due again. */
-    Optional<Instant> again(Connection connection, UUID id) throws SQLException {
+    Optional<Instant> retryTime(Connection connection, UUID id) throws SQLException {
         String sql = "SELECT not_before FROM " + commands + " WHERE id = ? AND not_before IS NOT NULL";
-        return list(connection, sql, row -> instant(row, "not_before"), id).stream()
+        return list(connection, sql, row -> readInstant(row, "not_before"), id).stream()
                 .findFirst();
     }
 
     /** Changes a setting until the transaction ends. */
-    static void set(Connection connection, String name, String value) throws SQLException {
+    static void setLocal(Connection connection, String name, String value) throws SQLException {
         list(connection, "SELECT pg_catalog.set_config(?, ?, true)", row -> true, name, value);
     }
 
-    static <T> List<T> list(Connection connection, String sql, Reader<T> reader, @Nullable Object... parameters)
+    static <T> List<T> list(Connection connection, String sql, ResultMapper<T> reader, @Nullable Object... parameters)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < parameters.length; i++) {
                 statement.setObject(i + 1, parameters[i]);
             }
             try (ResultSet rows = statement.executeQuery()) {
-                List<T> all = new ArrayList<>();
+                List<T> results = new ArrayList<>();
                 while (rows.next()) {
-                    all.add(reader.read(rows));
+                    results.add(reader.read(rows));
                 }
-                return all;
+                return results;
             }
         }
     }
 
-    private static ScheduledCommand command(ResultSet row) throws SQLException {
+    private static ScheduledCommand readCommand(ResultSet row) throws SQLException {
         return new ScheduledCommand(
                 row.getObject("id", UUID.class),
                 row.getString("command_name"),
                 Optional.ofNullable(row.getString("ordering_key")),
-                instant(row, "run_at"),
-                origin(row),
+                readInstant(row, "run_at"),
+                readOrigin(row),
                 Optional.ofNullable(row.getString("dedup_key")),
                 new ScheduledCommand.State(
                         row.getString("status"),
                         row.getInt("attempts"),
                         Optional.ofNullable(row.getString("last_error"))),
-                carried(row));
+                readContent(row));
     }
 
-    private static PublishedEvent event(ResultSet row) throws SQLException {
+    private static PublishedEvent readEvent(ResultSet row) throws SQLException {
         Integer version = row.getObject("event_version", Integer.class);
         return new PublishedEvent(
                 row.getObject("id", UUID.class),
                 row.getString("event_name"),
                 version == null ? OptionalInt.empty() : OptionalInt.of(version),
                 Optional.ofNullable(row.getString("ordering_key")),
-                origin(row),
-                carried(row));
+                readOrigin(row),
+                readContent(row));
     }
 
-    private static Due dueOf(ResultSet row) throws SQLException {
+    private static Due readDueCommand(ResultSet row) throws SQLException {
         Long place = row.getObject("place", Long.class);
         return new Due(
                 row.getObject("id", UUID.class),
@@ -170,17 +170,17 @@ final class Rows {
                 row.getInt("turn"),
                 row.getInt("attempts"),
                 place == null ? null : Place.unpacked(place),
-                instant(row, "due_at"));
+                readInstant(row, "due_at"));
     }
 
-    private static Instant instant(ResultSet row, String column) throws SQLException {
+    private static Instant readInstant(ResultSet row, String column) throws SQLException {
         OffsetDateTime time = row.getObject(column, OffsetDateTime.class);
         return time.equals(OffsetDateTime.MAX)
                 ? Instant.MAX
                 : time.equals(OffsetDateTime.MIN) ? Instant.MIN : time.toInstant();
     }
 
-    private static Origin origin(ResultSet row) throws SQLException {
+    private static Origin readOrigin(ResultSet row) throws SQLException {
         return new Origin(
                 row.getString("tenant_id"),
                 row.getString("user_id"),
@@ -190,7 +190,7 @@ final class Rows {
                 row.getString("traceparent"));
     }
 
-    private static ScheduledCommand.Carried carried(ResultSet row) throws SQLException {
+    private static ScheduledCommand.Carried readContent(ResultSet row) throws SQLException {
         String text = row.getString("payload");
         byte[] binary = row.getBytes("payload_binary");
         return new ScheduledCommand.Carried(
@@ -198,6 +198,6 @@ final class Rows {
                         ? Optional.of(Bytes.of(binary))
                         : Optional.ofNullable(text).map(Bytes::utf8),
                 Optional.ofNullable(row.getString("content_type")),
-                Content.headers(row.getString("headers")));
+                RowJson.readHeaders(row.getString("headers")));
     }
 }

@@ -3,7 +3,7 @@ package io.tailrace.testing;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.payload.Payloads;
+import io.tailrace.executor.payload.PayloadMapping;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -57,12 +57,12 @@ public record ScheduledCommand(
 
     /** Deserializes the JSON payload with the handlers' default mapper. Upcasters are not applied. */
     public <T> T payloadAs(Class<T> type) {
-        return payloadAs(type, Payloads.DEFAULT);
+        return payloadAs(type, PayloadMapping.DEFAULT);
     }
 
     /** Deserializes the JSON payload with the given mapper. */
     public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
-        return Content.as(type, mapper, content.payload(), this);
+        return RowJson.readPayload(type, mapper, content.payload(), this);
     }
 
     @Override

@@ -17,22 +17,22 @@ final class SqlClock {
 
     private static final String SCHEMA = "tailrace_testing";
 
-    private static final String AHEAD = SCHEMA + ".ahead";
+    private static final String OFFSET_SETTING = SCHEMA + ".ahead";
 
-    private static final String[] MAKE = {
+    private static final String[] INSTALL_STATEMENTS = {
         "CREATE SCHEMA IF NOT EXISTS " + SCHEMA,
         "GRANT USAGE ON SCHEMA " + SCHEMA + " TO PUBLIC",
-        function("clock_timestamp", "VOLATILE", "clock_timestamp"),
-        function("now", "STABLE", "transaction_timestamp"),
-        function("transaction_timestamp", "STABLE", "transaction_timestamp"),
-        function("statement_timestamp", "STABLE", "statement_timestamp"),
+        functionDdl("clock_timestamp", "VOLATILE", "clock_timestamp"),
+        functionDdl("now", "STABLE", "transaction_timestamp"),
+        functionDdl("transaction_timestamp", "STABLE", "transaction_timestamp"),
+        functionDdl("statement_timestamp", "STABLE", "statement_timestamp"),
     };
 
     private SqlClock() {}
 
-    private static String function(String name, String volatility, String real) {
+    private static String functionDdl(String name, String volatility, String builtin) {
         return "CREATE OR REPLACE FUNCTION " + SCHEMA + "." + name + "() RETURNS timestamptz LANGUAGE sql " + volatility
-                + " AS $$ SELECT pg_catalog." + real + "() + current_setting('" + AHEAD + "')::interval $$";
+                + " AS $$ SELECT pg_catalog." + builtin + "() + current_setting('" + OFFSET_SETTING + "')::interval $$";
     }
 
     /** Creates the functions if they do not exist. */
@@ -40,7 +40,7 @@ final class SqlClock {
         String exists = "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL";
         if (!Rows.list(connection, exists, row -> row.getBoolean(1)).get(0)) {
             try (Statement statement = connection.createStatement()) {
-                statement.execute(String.join(";", MAKE));
+                statement.execute(String.join(";", INSTALL_STATEMENTS));
             }
         }
     }
@@ -50,25 +50,28 @@ final class SqlClock {
     }
 
     /** Runs the work with the session's time shifted forward by the given duration. */
-    static <T, E extends Exception> T during(Connection connection, Duration ahead, Work<T, E> work)
+    static <T, E extends Exception> T withOffset(Connection connection, Duration offset, Work<T, E> work)
             throws E, SQLException {
-        String before = Rows.list(connection, "SHOW search_path", row -> row.getString(1))
+        String originalPath = Rows.list(connection, "SHOW search_path", row -> row.getString(1))
                 .get(0);
-        Rows.set(connection, AHEAD, ahead.toString());
-        Rows.set(connection, "search_path", SCHEMA + ", pg_catalog" + (before.isBlank() ? "" : ", " + before));
+        Rows.setLocal(connection, OFFSET_SETTING, offset.toString());
+        Rows.setLocal(
+                connection,
+                "search_path",
+                SCHEMA + ", pg_catalog" + (originalPath.isBlank() ? "" : ", " + originalPath));
         T result;
         try {
             result = work.run();
-        } catch (Throwable thrown) {
+        } catch (Throwable error) {
             try {
-                Rows.set(connection, "search_path", before);
-            } catch (SQLException gone) {
+                Rows.setLocal(connection, "search_path", originalPath);
+            } catch (SQLException restoreError) {
                 // The transaction is aborted, and its rollback resets the search path.
-                thrown.addSuppressed(gone);
+                error.addSuppressed(restoreError);
             }
-            throw thrown;
+            throw error;
         }
-        Rows.set(connection, "search_path", before);
+        Rows.setLocal(connection, "search_path", originalPath);
         return result;
     }
 }

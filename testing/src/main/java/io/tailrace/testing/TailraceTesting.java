@@ -8,7 +8,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.run.RunGuard;
+import io.tailrace.executor.run.HandlerWatchdog;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -34,14 +34,14 @@ import java.util.UUID;
 public final class TailraceTesting {
 
     /** Stops {@link #drain} when a handler keeps scheduling commands that are due immediately. */
-    private static final int MOST_ROUNDS = 1_000;
+    private static final int MAX_ROUNDS = 1_000;
 
     private final Connection connection;
     private final Handlers handlers;
     private final OriginProvider origin;
     private final TableNames tables;
-    private final Rows rows;
-    private final OneByOne oneByOne;
+    private final Rows queries;
+    private final TestCommandRunner runner;
     private final TestClock clock = new TestClock();
 
     private TailraceTesting(Builder builder) {
@@ -49,8 +49,8 @@ public final class TailraceTesting {
         this.handlers = builder.handlers;
         this.origin = builder.origin;
         this.tables = builder.tables;
-        this.rows = new Rows(builder.tables);
-        this.oneByOne = new OneByOne(connection, rows, handlers, builder.tables, builder.executor, clock);
+        this.queries = new Rows(builder.tables);
+        this.runner = new TestCommandRunner(connection, queries, handlers, builder.tables, builder.executor, clock);
     }
 
     /** Creates an instance with the default table names and no handlers, for inspecting events and commands. */
@@ -80,7 +80,7 @@ public final class TailraceTesting {
 
     /** Returns the commands visible to this connection, in insertion order. */
     public Found<ScheduledCommand> scheduled() throws SQLException {
-        return new Found<>("command scheduled", rows.commands(connection));
+        return new Found<>("command scheduled", queries.commands(connection));
     }
 
     /** Returns the scheduled commands with the given name. */
@@ -93,7 +93,7 @@ public final class TailraceTesting {
      * included.
      */
     public Found<PublishedEvent> published() throws SQLException {
-        return new Found<>("event published", rows.events(connection));
+        return new Found<>("event published", queries.events(connection));
     }
 
     /** Returns the published events with the given name. */
@@ -115,19 +115,19 @@ public final class TailraceTesting {
     public Found<Run> drain() throws SQLException {
         requireTransaction();
         List<Run> all = new ArrayList<>();
-        try (RunGuard guard = new RunGuard()) {
-            int before = -1;
-            for (int rounds = 0; all.size() > before; rounds++) {
-                if (rounds == MOST_ROUNDS) {
+        try (HandlerWatchdog guard = new HandlerWatchdog()) {
+            int previousCount = -1;
+            for (int rounds = 0; all.size() > previousCount; rounds++) {
+                if (rounds == MAX_ROUNDS) {
                     throw new IllegalStateException(
                             ("commands are still due after %d rounds; check for a handler that keeps scheduling commands without a "
                                             + "delay. Last run: %s")
-                                    .formatted(MOST_ROUNDS, all.get(all.size() - 1)));
+                                    .formatted(MAX_ROUNDS, all.get(all.size() - 1)));
                 }
-                before = all.size();
-                for (Rows.Due row : rows.due(connection, clock.setting())) {
+                previousCount = all.size();
+                for (Rows.Due row : queries.findDue(connection, clock.fixedTime())) {
                     if (handlers.find(row.name()).isPresent()) {
-                        oneByOne.run(row, guard).ifPresent(all::add);
+                        runner.run(row, guard).ifPresent(all::add);
                     }
                 }
             }
@@ -159,16 +159,16 @@ public final class TailraceTesting {
      */
     public Run run(UUID id) throws SQLException {
         requireTransaction();
-        Rows.Due row =
-                rows.one(connection, id).orElseThrow(() -> new IllegalStateException("there is no command " + id));
+        Rows.Due row = queries.findById(connection, id)
+                .orElseThrow(() -> new IllegalStateException("there is no command " + id));
         if (handlers.find(row.name()).isEmpty()) {
             throw new IllegalStateException(
                     "no handler is registered for '%s'; registered names: %s".formatted(row.name(), handlers.names()));
         }
-        try (RunGuard guard = new RunGuard()) {
-            return oneByOne.run(row, guard)
+        try (HandlerWatchdog guard = new HandlerWatchdog()) {
+            return runner.run(row, guard)
                     .orElseThrow(() -> new IllegalStateException(
-                            "command %s (%s) cannot be run: %s".formatted(id, row.name(), oneByOne.verdict())));
+                            "command %s (%s) cannot be run: %s".formatted(id, row.name(), runner.lastVerdict())));
         }
     }
 
@@ -191,8 +191,8 @@ public final class TailraceTesting {
 
     /** Advances and freezes the clock. A clock that was never set starts from the database's current time. */
     public void advance(Duration time) throws SQLException {
-        Instant setting = clock.setting();
-        setClock((setting == null ? rows.now(connection) : setting).plus(time));
+        Instant fixedTime = clock.fixedTime();
+        setClock((fixedTime == null ? queries.now(connection) : fixedTime).plus(time));
     }
 
     /**
@@ -200,12 +200,12 @@ public final class TailraceTesting {
      * and handlers, commands are scheduled relative to the real time.
      */
     public <T> T atClock(Work<T> work) throws Exception {
-        Instant setting = clock.setting();
-        if (setting == null) {
+        Instant fixedTime = clock.fixedTime();
+        if (fixedTime == null) {
             return work.over(connection);
         }
-        return SqlClock.during(
-                connection, Duration.between(rows.now(connection), setting), () -> work.over(connection));
+        return SqlClock.withOffset(
+                connection, Duration.between(queries.now(connection), fixedTime), () -> work.over(connection));
     }
 
     /**

@@ -9,28 +9,28 @@ import org.jspecify.annotations.Nullable;
 /** A clock that follows the system clock until a test freezes it at an instant. Thread-safe. */
 final class TestClock extends Clock {
 
-    private final Clock real = Clock.systemUTC();
-    private volatile @Nullable Instant setting;
+    private final Clock systemClock = Clock.systemUTC();
+    private volatile @Nullable Instant fixedTime;
 
     /** Returns null until the clock is set. */
     @Nullable
-    Instant setting() {
-        return setting;
+    Instant fixedTime() {
+        return fixedTime;
     }
 
     void set(Instant instant) {
-        setting = instant;
+        fixedTime = instant;
     }
 
     @Override
     public Instant instant() {
-        Instant still = setting;
-        return still == null ? real.instant() : still;
+        Instant fixed = fixedTime;
+        return fixed == null ? systemClock.instant() : fixed;
     }
 
     @Override
     public ZoneId getZone() {
-        return real.getZone();
+        return systemClock.getZone();
     }
 
     @Override

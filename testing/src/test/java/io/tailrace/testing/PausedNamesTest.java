@@ -27,7 +27,7 @@ class PausedNamesTest {
                     "INSERT INTO tailrace.internal_command (command_name) VALUES ('a.runs'), ('a.paused')",
                     "SELECT tailrace.pause_events('billing', 'a.runs'), tailrace.pause_commands('a.paused')");
 
-            assertThat(new Rows(TableNames.DEFAULT).due(connection, null))
+            assertThat(new Rows(TableNames.DEFAULT).findDue(connection, null))
                     .extracting(Rows.Due::name)
                     .containsExactly("a.runs");
         }

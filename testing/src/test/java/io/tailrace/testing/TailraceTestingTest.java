@@ -46,7 +46,7 @@ class TailraceTestingTest {
     private Connection connection;
 
     @BeforeEach
-    void begin(Stack stack) throws SQLException {
+    void setUp(Stack stack) throws SQLException {
         try (Connection migrating = stack.connect()) {
             Schema.migrate(
                     migrating,
@@ -62,7 +62,7 @@ class TailraceTestingTest {
     }
 
     @AfterEach
-    void end() throws SQLException {
+    void tearDown() throws SQLException {
         connection.close();
     }
 
@@ -140,7 +140,7 @@ class TailraceTestingTest {
             }
             return Result.success();
         });
-        parents(1, 2, 3, 4);
+        insertParents(1, 2, 3, 4);
         CLIENT.commands().schedule(connection, job("step", "a", 1));
         CLIENT.commands().schedule(connection, job("step", "b", 9), Duration.ofHours(1));
         CLIENT.commands().schedule(connection, job("step", "b", 2));
@@ -234,7 +234,7 @@ class TailraceTestingTest {
             }
             return n == 4 ? Result.rejected("never") : Result.success();
         });
-        parents(1, 2, 3, 4);
+        insertParents(1, 2, 3, 4);
         TailraceTesting tailrace = TailraceTesting.on(connection, Handlers.of(step));
         tailrace.setClock(Instant.parse("2031-01-01T00:00:00Z"));
         CLIENT.commands().schedule(connection, job("step", "a", 1));
@@ -344,11 +344,11 @@ class TailraceTestingTest {
                 .hasMessageContaining("setAutoCommit(false)");
     }
 
-    private interface Body {
+    private interface HandlerBody {
         Result handle(CommandContext command) throws Exception;
     }
 
-    private static CommandHandler handler(String name, Body body) {
+    private static CommandHandler handler(String name, HandlerBody body) {
         return new CommandHandler() {
             @Override
             public Set<String> names() {
@@ -367,7 +367,7 @@ class TailraceTestingTest {
         return key == null ? command : command.key(key);
     }
 
-    private void parents(int... ids) throws SQLException {
+    private void insertParents(int... ids) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             for (int id : ids) {
                 statement.execute("INSERT INTO parent VALUES (" + id + ")");

@@ -19,15 +19,15 @@ final class CommandWork {
 
     private static final byte[] FAILS_FIRST = "\"failsFirst\":true".getBytes(StandardCharsets.US_ASCII);
 
-    private static final String EFFECT = "INSERT INTO effect (number, key, began_micros) VALUES (?, ?, ?)";
+    private static final String INSERT_EFFECT = "INSERT INTO effect (number, key, began_micros) VALUES (?, ?, ?)";
 
-    private final ConcurrentMap<Integer, Long> failed = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, Long> firstStartMicros = new ConcurrentHashMap<>();
 
     /** The planned failure of a command's first run. */
-    static final class Failed extends RuntimeException {
+    static final class PlannedFailure extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        private Failed() {
+        private PlannedFailure() {
             // A stack trace would cost more than the rest of the run.
             super("planned failure of the first run", null, false, false);
         }
@@ -36,14 +36,14 @@ final class CommandWork {
     /** Runs a command. The caller controls the transaction. */
     void run(Connection connection, byte[] payload, String key) throws SQLException {
         int number = RowNumber.find(payload);
-        long now = Measured.nowMicros();
-        Long first = failed.get(number);
+        long now = ResourceUsage.nowMicros();
+        Long first = firstStartMicros.get(number);
         boolean fails = first == null && failsFirst(payload);
         if (fails) {
-            failed.put(number, now);
-            throw new Failed();
+            firstStartMicros.put(number, now);
+            throw new PlannedFailure();
         }
-        try (PreparedStatement statement = connection.prepareStatement(EFFECT)) {
+        try (PreparedStatement statement = connection.prepareStatement(INSERT_EFFECT)) {
             statement.setLong(1, number);
             statement.setString(2, key);
             statement.setLong(3, first == null ? now : first);

@@ -7,29 +7,29 @@ import java.util.Optional;
 /** The systems that benchmarks compare: parts of Tailrace, alternative tools (peers) and minimal upper bounds (limits). */
 public enum Contender {
     /** Reads and discards the replication stream: the upper bound for any WAL reader. */
-    LIMIT_READ("limit-read", Outbox.TAILRACE),
+    LIMIT_READ("limit-read", OutboxKind.TAILRACE),
     /** Sends each row's bytes from the replication stream to a plain producer: the upper bound for capture into Kafka. */
-    LIMIT_READ_PRODUCE("limit-read-produce", Outbox.TAILRACE),
+    LIMIT_READ_PRODUCE("limit-read-produce", OutboxKind.TAILRACE),
     /** Debezium with its EventRouter, as Debezium Server runs it. */
-    PEER_EVENTROUTER("peer-eventrouter", Outbox.EVENT_ROUTER),
+    PEER_EVENTROUTER("peer-eventrouter", OutboxKind.EVENT_ROUTER),
     /** Tailrace's engine, capturing the outbox table. */
-    TAILRACE_TABLE("tailrace-table", Outbox.TAILRACE),
+    TAILRACE_TABLE("tailrace-table", OutboxKind.TAILRACE),
     /** Tailrace's engine, capturing WAL messages. */
-    TAILRACE_MESSAGE("tailrace-message", Outbox.TAILRACE_MESSAGES),
+    TAILRACE_MESSAGE("tailrace-message", OutboxKind.TAILRACE_MESSAGES),
     /** Copies raw records unchanged in Kafka transactions: the upper bound for a router. */
-    LIMIT_COPY("limit-copy", Outbox.TAILRACE),
+    LIMIT_COPY("limit-copy", OutboxKind.TAILRACE),
     /** Tailrace's router, from the raw topic to the destination, with the default audit feed. */
-    TAILRACE_ROUTER("tailrace-router", Outbox.TAILRACE),
+    TAILRACE_ROUTER("tailrace-router", OutboxKind.TAILRACE),
     /** Tailrace's router without the audit feed. */
-    TAILRACE_ROUTER_UNAUDITED("tailrace-router-unaudited", Outbox.TAILRACE),
+    TAILRACE_ROUTER_UNAUDITED("tailrace-router-unaudited", OutboxKind.TAILRACE),
     /** Engine and router in one JVM, from the outbox table to the destination. */
-    TAILRACE_WHOLE("tailrace-whole", Outbox.TAILRACE),
+    TAILRACE_WHOLE("tailrace-whole", OutboxKind.TAILRACE),
     /** The db-scheduler library, which locks and fetches due tasks in batches. */
-    PEER_DB_SCHEDULER("peer-db-scheduler", Outbox.COMMANDS),
+    PEER_DB_SCHEDULER("peer-db-scheduler", OutboxKind.COMMANDS),
     /** A plain poller: SELECT FOR UPDATE SKIP LOCKED, work, mark as done, commit. */
-    PEER_SKIP_LOCKED("peer-skip-locked", Outbox.COMMANDS),
+    PEER_SKIP_LOCKED("peer-skip-locked", OutboxKind.COMMANDS),
     /** Engine, router and executor in one JVM, from the inserted command to its handler's effect. */
-    TAILRACE_COMMANDS("tailrace-commands", Outbox.COMMANDS);
+    TAILRACE_COMMANDS("tailrace-commands", OutboxKind.COMMANDS);
 
     public static final List<Contender> CAPTURE =
             List.of(LIMIT_READ, LIMIT_READ_PRODUCE, PEER_EVENTROUTER, TAILRACE_TABLE, TAILRACE_MESSAGE);
@@ -42,7 +42,7 @@ public enum Contender {
     public static final List<Contender> COMMANDS = List.of(PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS);
 
     /** The storage from which a contender reads its rows. */
-    public enum Outbox {
+    public enum OutboxKind {
         /** {@code tailrace.outbox}. */
         TAILRACE,
         /** Messages that {@code tailrace.emit} writes; no table. */
@@ -54,9 +54,9 @@ public enum Contender {
     }
 
     private final String text;
-    private final Outbox outbox;
+    private final OutboxKind outbox;
 
-    Contender(String text, Outbox outbox) {
+    Contender(String text, OutboxKind outbox) {
         this.text = text;
         this.outbox = outbox;
     }
@@ -66,27 +66,29 @@ public enum Contender {
         return text;
     }
 
-    public Outbox outbox() {
+    public OutboxKind outbox() {
         return outbox;
     }
 
     /** The output topic; empty if the contender only reads, or runs commands. */
-    public Optional<String> topic(Site site) {
+    public Optional<String> topic(BenchmarkDatabase database) {
         return switch (this) {
             case LIMIT_READ, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS -> Optional.empty();
-            case LIMIT_READ_PRODUCE, LIMIT_COPY -> Optional.of(site.limitTopic());
-            case PEER_EVENTROUTER -> Optional.of(site.peerTopic());
-            case TAILRACE_TABLE, TAILRACE_MESSAGE -> Optional.of(site.rawTopic());
-            case TAILRACE_ROUTER, TAILRACE_ROUTER_UNAUDITED, TAILRACE_WHOLE -> Optional.of(site.routedTopic());
+            case LIMIT_READ_PRODUCE, LIMIT_COPY -> Optional.of(database.limitTopic());
+            case PEER_EVENTROUTER -> Optional.of(database.peerTopic());
+            case TAILRACE_TABLE, TAILRACE_MESSAGE -> Optional.of(database.rawTopic());
+            case TAILRACE_ROUTER, TAILRACE_ROUTER_UNAUDITED, TAILRACE_WHOLE -> Optional.of(database.routedTopic());
         };
     }
 
     /** The output topics that the harness must create. The engine creates its own. */
-    public List<String> wantedTopics(Site... sites) {
-        boolean makesThem = this == TAILRACE_TABLE || this == TAILRACE_MESSAGE;
-        return makesThem
+    public List<String> requiredTopics(BenchmarkDatabase... databases) {
+        boolean createsTopics = this == TAILRACE_TABLE || this == TAILRACE_MESSAGE;
+        return createsTopics
                 ? List.of()
-                : Arrays.stream(sites).flatMap(site -> topic(site).stream()).toList();
+                : Arrays.stream(databases)
+                        .flatMap(database -> topic(database).stream())
+                        .toList();
     }
 
     /** Whether the contender reads the raw topic instead of the WAL. */
@@ -113,13 +115,13 @@ public enum Contender {
     }
 
     public boolean runsCommands() {
-        return outbox == Outbox.COMMANDS;
+        return outbox == OutboxKind.COMMANDS;
     }
 
     /** Parses the result of {@link #text()}. */
     public static Contender of(String text) {
         return Arrays.stream(values())
-                .filter(one -> one.text.equals(text))
+                .filter(contender -> contender.text.equals(text))
                 .findAny()
                 .orElseThrow(
                         () -> new IllegalArgumentException("'" + text + "' is not one of " + texts(List.of(values()))));

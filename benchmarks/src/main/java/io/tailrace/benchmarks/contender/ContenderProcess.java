@@ -27,7 +27,7 @@ public final class ContenderProcess implements Callable<Integer> {
     /** Reports that the warm-up is over and the pipeline processes live rows. */
     public static final String FOLLOWING = "following";
 
-    /** Followed by {@link Measured#json()}. In live mode it covers the time from {@link #FOLLOWING} until the stop. */
+    /** Followed by {@link ResourceUsage#json()}. In live mode it covers the time from {@link #FOLLOWING} until the stop. */
     public static final String RESULT = "result ";
 
     /** Followed by a row count: asks a process in live mode to exit after it has delivered that many rows. */
@@ -70,43 +70,47 @@ public final class ContenderProcess implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Contender who = Contender.of(contender);
-        Servers servers = new Servers(postgresPort, kafka);
-        HeapWatch heap = new HeapWatch();
-        try (Pipeline warm = Pipeline.of(who, servers, Site.WARM, Optional.empty(), settings)) {
-            var unused = new Drain(warm, heap, postmaster).run(warmRows);
+        Contender selected = Contender.of(contender);
+        ServerAddresses servers = new ServerAddresses(postgresPort, kafka);
+        HeapMonitor heap = new HeapMonitor();
+        try (ContenderPipeline warm =
+                ContenderPipeline.of(selected, servers, BenchmarkDatabase.WARM_UP, Optional.empty(), settings)) {
+            var unused = new DrainMeter(warm, heap, postmaster).run(warmRows);
         }
         System.gc();
-        try (Pipeline pipeline = Pipeline.of(who, servers, Site.BENCH, Optional.ofNullable(arrivals), settings)) {
+        try (ContenderPipeline pipeline = ContenderPipeline.of(
+                selected, servers, BenchmarkDatabase.MEASURED, Optional.ofNullable(arrivals), settings)) {
             if (rows > 0) {
-                say(RESULT + new Drain(pipeline, heap, postmaster).run(rows).json());
+                report(RESULT
+                        + new DrainMeter(pipeline, heap, postmaster).run(rows).json());
             } else {
                 pipeline.start();
                 CpuTimes before = CpuTimes.now(postmaster);
-                long began = System.nanoTime();
+                long startNanos = System.nanoTime();
                 heap.reset();
-                say(FOLLOWING);
+                report(FOLLOWING);
                 awaitStop(pipeline);
-                Measured measured = new Drain(pipeline, heap, postmaster).since(began, before, pipeline.delivered(), 0);
-                say(RESULT + measured.json());
+                ResourceUsage measured = new DrainMeter(pipeline, heap, postmaster)
+                        .measureSince(startNanos, before, pipeline.delivered(), 0);
+                report(RESULT + measured.json());
             }
         }
         return 0;
     }
 
-    private static void awaitStop(Pipeline pipeline) throws IOException {
+    private static void awaitStop(ContenderPipeline pipeline) throws IOException {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         String line = in.readLine();
         if (line == null || !line.startsWith(STOP)) {
             throw new IllegalStateException("expected '" + STOP + "', read '" + line + "'");
         }
-        long wanted = Long.parseLong(line.substring(STOP.length()));
-        if (!Wait.until(STOP_TIMEOUT, 10, () -> pipeline.delivered() >= wanted)) {
-            throw new IllegalStateException("delivered %d rows of %d".formatted(pipeline.delivered(), wanted));
+        long expected = Long.parseLong(line.substring(STOP.length()));
+        if (!Wait.until(STOP_TIMEOUT, 10, () -> pipeline.delivered() >= expected)) {
+            throw new IllegalStateException("delivered %d rows of %d".formatted(pipeline.delivered(), expected));
         }
     }
 
-    private static void say(String line) {
+    private static void report(String line) {
         System.out.println(line);
         System.out.flush();
     }

@@ -20,16 +20,16 @@ import org.apache.kafka.common.TopicPartition;
  * Copies the raw topic unchanged to another topic, as the upper bound for router throughput. One stateless thread
  * commits records and offsets in the same transaction.
  */
-final class CopyPipeline extends Pipeline.Threaded {
+final class CopyPipeline extends ContenderPipeline.Threaded {
 
-    private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final Servers servers;
-    private final Site site;
+    private final ServerAddresses servers;
+    private final BenchmarkDatabase database;
 
-    CopyPipeline(Servers servers, Site site) {
+    CopyPipeline(ServerAddresses servers, BenchmarkDatabase database) {
         this.servers = servers;
-        this.site = site;
+        this.database = database;
     }
 
     @Override
@@ -39,7 +39,7 @@ final class CopyPipeline extends Pipeline.Threaded {
 
     private void run() {
         Map<String, ?> settings = Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
-        try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(site.rawTopic()), settings);
+        try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(database.rawTopic()), settings);
                 KafkaProducer<byte[], byte[]> producer =
                         servers.producer(Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, group()))) {
             producer.initTransactions();
@@ -48,31 +48,31 @@ final class CopyPipeline extends Pipeline.Threaded {
     }
 
     private void copy(KafkaConsumer<byte[], byte[]> consumer, KafkaProducer<byte[], byte[]> producer) {
-        int open = 0;
-        long began = 0;
+        int uncommitted = 0;
+        long startNanos = 0;
         while (threads.isRunning()) {
             for (ConsumerRecord<byte[], byte[]> row : consumer.poll(Duration.ofMillis(10))) {
-                if (open++ == 0) {
-                    began = System.nanoTime();
+                if (uncommitted++ == 0) {
+                    startNanos = System.nanoTime();
                     producer.beginTransaction();
                 }
                 producer.send(
-                        new ProducerRecord<>(site.limitTopic(), null, null, row.key(), row.value(), row.headers()));
+                        new ProducerRecord<>(database.limitTopic(), null, null, row.key(), row.value(), row.headers()));
             }
-            if (open > 0 && System.nanoTime() - began >= COMMIT_NANOS) {
+            if (uncommitted > 0 && System.nanoTime() - startNanos >= COMMIT_INTERVAL_NANOS) {
                 Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
                 consumer.assignment()
                         .forEach(partition ->
                                 offsets.put(partition, new OffsetAndMetadata(consumer.position(partition))));
                 producer.sendOffsetsToTransaction(offsets, new ConsumerGroupMetadata(group()));
                 producer.commitTransaction();
-                done.addAndGet(open);
-                open = 0;
+                done.addAndGet(uncommitted);
+                uncommitted = 0;
             }
         }
     }
 
     private String group() {
-        return site.database() + ".copy";
+        return database.name() + ".copy";
     }
 }

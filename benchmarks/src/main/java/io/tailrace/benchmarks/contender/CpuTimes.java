@@ -15,9 +15,9 @@ import java.util.TreeMap;
  * @param processNanos the whole JVM, including JIT compilation and garbage collection
  * @param nanosByThread live Java threads, summed by name, and {@link NativeThreads}
  * @param gcMillis time spent in garbage collections
- * @param nanosByNeighbour the broker and PostgreSQL, with a resolution of 10 ms
+ * @param nanosByServer the broker and PostgreSQL, with a resolution of 10 ms
  */
-record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByNeighbour) {
+record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByServer) {
 
     static CpuTimes now(long postmaster) {
         long process = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
@@ -35,7 +35,7 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
                 .sum();
         // The parentheses avoid a clash with the name of a Java thread.
         NativeThreads.nanos().forEach((kind, nanos) -> byThread.put("(" + kind + ")", nanos));
-        return new CpuTimes(process, byThread, gc, neighbours(postmaster));
+        return new CpuTimes(process, byThread, gc, serverNanos(postmaster));
     }
 
     /** Returns the JVM's CPU time per row since {@code before}. */
@@ -55,10 +55,10 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
         return result;
     }
 
-    Map<String, Double> microsPerRowByNeighbour(CpuTimes before, long rows) {
+    Map<String, Double> microsPerRowByServer(CpuTimes before, long rows) {
         Map<String, Double> result = new TreeMap<>();
-        nanosByNeighbour.forEach((neighbour, nanos) -> result.put(
-                neighbour, Math.max(0, micros(nanos - before.nanosByNeighbour.getOrDefault(neighbour, 0L), rows))));
+        nanosByServer.forEach((serverName, nanos) -> result.put(
+                serverName, Math.max(0, micros(nanos - before.nanosByServer.getOrDefault(serverName, 0L), rows))));
         return result;
     }
 
@@ -66,7 +66,7 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
         return nanos / 1000.0 / rows;
     }
 
-    private static Map<String, Long> neighbours(long postmaster) {
+    private static Map<String, Long> serverNanos(long postmaster) {
         Map<String, Long> nanos = new TreeMap<>();
         // The broker runs in the JVM that started this one.
         ProcessHandle.current().parent().ifPresent(broker -> nanos.put("broker", nanos(broker)));

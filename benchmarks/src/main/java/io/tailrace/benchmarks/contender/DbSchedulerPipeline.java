@@ -20,30 +20,30 @@ import java.util.concurrent.atomic.AtomicLong;
  * throughput. The handler's effect and the task's completion are separate transactions, because the scheduler does not
  * share one.
  */
-final class DbSchedulerPipeline implements Pipeline {
+final class DbSchedulerPipeline implements ContenderPipeline {
 
-    private static final Duration RETRY = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     private final CommandWork work = new CommandWork();
     private final AtomicLong done = new AtomicLong();
     private final HikariDataSource pool;
     private final Scheduler scheduler;
 
-    DbSchedulerPipeline(String jdbcUrl, PeerSettings settings) {
+    DbSchedulerPipeline(String jdbcUrl, PollerSettings settings) {
         HikariConfig connections = new HikariConfig();
         connections.setJdbcUrl(jdbcUrl);
         // Extra connections for polling and heartbeats.
         connections.setMaximumPoolSize(settings.threads() + 4);
         this.pool = new HikariDataSource(connections);
         OneTimeTask<byte[]> reminder = Tasks.oneTime(CommandWork.NAME, byte[].class)
-                .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY))
+                .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY_DELAY))
                 .execute((instance, context) -> run(instance));
         this.scheduler = Scheduler.create(pool, reminder)
                 .schedulerName(new SchedulerName.Fixed("bench"))
                 .threads(settings.threads())
-                .pollingInterval(settings.poll())
+                .pollingInterval(settings.pollInterval())
                 .pollUsingLockAndFetch(1.0, 4.0)
-                .serializer(new Bytes())
+                .serializer(new PassThroughSerializer())
                 .failureLogging(LogLevel.DEBUG, false)
                 .build();
     }
@@ -77,7 +77,7 @@ final class DbSchedulerPipeline implements Pipeline {
     }
 
     /** Payloads are bytes already. */
-    private static final class Bytes implements Serializer {
+    private static final class PassThroughSerializer implements Serializer {
 
         @Override
         public byte[] serialize(Object data) {

@@ -17,7 +17,7 @@ public final class DrainEvent extends Event {
 
     public static final String NAME = "io.tailrace.benchmarks.Drain";
 
-    /** The name of the field that holds {@link Measured} as JSON. */
+    /** The name of the field that holds {@link ResourceUsage} as JSON. */
     public static final String MEASURED = "measured";
 
     @Label("Measured")

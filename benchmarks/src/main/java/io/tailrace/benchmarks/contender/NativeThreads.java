@@ -17,7 +17,7 @@ final class NativeThreads {
     private static final long NANOS_PER_TICK = 10_000_000;
 
     /** The index of the user time among the fields after the thread name. The system time follows it. */
-    private static final int USER_TIME = 11;
+    private static final int USER_TIME_INDEX = 11;
 
     private NativeThreads() {}
 
@@ -41,13 +41,13 @@ final class NativeThreads {
         try {
             String stat = Files.readString(task.resolve("stat"));
             String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-            String[] numbers = stat.substring(stat.lastIndexOf(')') + 2).split(" ", USER_TIME + 3);
-            long ticks = Long.parseLong(numbers[USER_TIME]) + Long.parseLong(numbers[USER_TIME + 1]);
+            String[] numbers = stat.substring(stat.lastIndexOf(')') + 2).split(" ", USER_TIME_INDEX + 3);
+            long ticks = Long.parseLong(numbers[USER_TIME_INDEX]) + Long.parseLong(numbers[USER_TIME_INDEX + 1]);
             String kind = kind(name);
             if (!kind.isEmpty()) {
                 nanos.merge(kind, ticks * NANOS_PER_TICK, Long::sum);
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The thread ended after it was listed.
         }
     }
@@ -56,8 +56,8 @@ final class NativeThreads {
         if (name.startsWith("C1 ") || name.startsWith("C2 ")) {
             return "compiler";
         }
-        boolean collects = List.of("GC ", "G1 ", "VM Thread", "Shenandoah", "ZGC", "XMain", "XWorker").stream()
+        boolean isCollector = List.of("GC ", "G1 ", "VM Thread", "Shenandoah", "ZGC", "XMain", "XWorker").stream()
                 .anyMatch(name::startsWith);
-        return collects ? "collector" : "";
+        return isCollector ? "collector" : "";
     }
 }

@@ -6,7 +6,7 @@ package io.tailrace.benchmarks.contender;
  */
 public final class RowNumber {
 
-    private static final byte MARK = '~';
+    private static final byte DELIMITER = '~';
     private static final int DIGITS = 10;
 
     public static final int NONE = -1;
@@ -16,7 +16,7 @@ public final class RowNumber {
     /** The number in these bytes, or {@link #NONE}. */
     public static int find(byte[] bytes) {
         for (int i = 0; i + DIGITS + 1 < bytes.length; i++) {
-            if (bytes[i] == MARK && bytes[i + DIGITS + 1] == MARK) {
+            if (bytes[i] == DELIMITER && bytes[i + DIGITS + 1] == DELIMITER) {
                 return parse(bytes, i + 1);
             }
         }

@@ -32,9 +32,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs parts of Tailrace in one JVM, as {@code tailrace run} does, with the default configuration and any overrides. */
-final class TailracePipeline implements Pipeline {
+final class TailracePipeline implements ContenderPipeline {
 
-    private final Path stores = Directories.temporary("tailrace-benchmark-stores-");
+    private final Path stores = Directories.createTemporary("tailrace-benchmark-stores-");
     private final List<Part> parts = new ArrayList<>();
     private final ConfigTree file;
     /** Counts the rows that the last part has finished. */
@@ -42,8 +42,9 @@ final class TailracePipeline implements Pipeline {
 
     private volatile boolean halted;
 
-    TailracePipeline(Servers servers, Site site, String outboxMode, Map<String, String> settings) {
-        file = new ConfigTree(servers.postgresPort(), site.database(), servers.bootstrapServers())
+    TailracePipeline(
+            ServerAddresses servers, BenchmarkDatabase database, String outboxMode, Map<String, String> settings) {
+        file = new ConfigTree(servers.postgresPort(), database.name(), servers.bootstrapServers())
                 .set("outbox.mode", outboxMode)
                 .set("router.instance-id", "bench");
         settings.forEach(file::set);
@@ -56,7 +57,7 @@ final class TailracePipeline implements Pipeline {
     }
 
     /** The engine counts a row when its batch is committed. */
-    TailracePipeline engine() {
+    TailracePipeline withEngine() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         parts.add(new CdcEngine(config(), registry, Clock.systemUTC(), () -> halted = true));
         delivered = () -> count(registry.find(EngineMetrics.PREFIX + "rows").counter());
@@ -64,7 +65,7 @@ final class TailracePipeline implements Pipeline {
     }
 
     /** The router counts a row up to one commit interval before it is committed. */
-    TailracePipeline router() {
+    TailracePipeline withRouter() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         parts.add(new OutboxRouter(config(), registry, Clock.systemUTC()));
         // Looked up once, because a search every 2 ms would distort the measurement.
@@ -73,9 +74,9 @@ final class TailracePipeline implements Pipeline {
         return this;
     }
 
-    TailracePipeline executor() {
+    TailracePipeline withExecutor() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        parts.add(new CommandExecutor(config(), Handlers.of(new Reminder()), registry, Clock.systemUTC()));
+        parts.add(new CommandExecutor(config(), Handlers.of(new ReminderHandler()), registry, Clock.systemUTC()));
         delivered = () -> count(registry.find("tailrace.executor.processed")
                 .tag("outcome", "completed")
                 .counter());
@@ -110,12 +111,12 @@ final class TailracePipeline implements Pipeline {
     }
 
     private TailraceConfig config() {
-        return ConfigReader.read(file.root(), Map.of(), new NoSurroundings()).match(config -> config, problems -> {
+        return ConfigReader.read(file.root(), Map.of(), new EmptyEnvironment()).match(config -> config, problems -> {
             throw new IllegalStateException("invalid benchmark configuration: " + problems);
         });
     }
 
-    private static final class NoSurroundings implements Surroundings {
+    private static final class EmptyEnvironment implements Surroundings {
 
         @Override
         public Optional<String> variable(String name) {
@@ -128,7 +129,7 @@ final class TailracePipeline implements Pipeline {
         }
     }
 
-    private static final class Reminder implements CommandHandler {
+    private static final class ReminderHandler implements CommandHandler {
 
         private final CommandWork work = new CommandWork();
 

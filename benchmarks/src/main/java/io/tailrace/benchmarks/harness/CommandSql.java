@@ -1,7 +1,7 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Site;
 import java.util.List;
 
 /**
@@ -12,14 +12,19 @@ final class CommandSql {
 
     private static final String NAME = "'send-reminder'";
 
-    private static final String COMMANDS = Site.tables().qualified(Site.tables().internalCommand());
+    private static final String COMMANDS =
+            BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().internalCommand());
 
     /** The tables that are truncated before a trial. */
-    static final List<String> NAMES =
-            List.of(COMMANDS, Site.tables().qualified(Site.tables().outbox()), "scheduled_tasks", "job", "effect");
+    static final List<String> TABLE_NAMES = List.of(
+            COMMANDS,
+            BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().outbox()),
+            "scheduled_tasks",
+            "job",
+            "effect");
 
     /** The peers' tables, as their guides recommend them, and the effect table. */
-    static final String TABLES = """
+    static final String CREATE_TABLES = """
             CREATE TABLE scheduled_tasks (
                 task_name            text NOT NULL,
                 task_instance        text NOT NULL,
@@ -57,29 +62,29 @@ final class CommandSql {
     private CommandSql() {}
 
     /** SQL expressions over {@code n} for a command's key, and for whether its first run fails. */
-    record Kind(String key, String fails) {
+    record CommandMix(String key, String fails) {
 
         /** Commands that are spread over this many keys and never fail. */
-        static Kind ofKeys(int keys) {
-            return new Kind("'order-' || n %% %d".formatted(keys).replace("%%", "%"), "false");
+        static CommandMix ofKeys(int keys) {
+            return new CommandMix("'order-' || n %% %d".formatted(keys).replace("%%", "%"), "false");
         }
 
         /** Commands that share one key and never fail. */
-        static Kind hot() {
-            return new Kind("'hot'", "false");
+        static CommandMix hot() {
+            return new CommandMix("'hot'", "false");
         }
 
-        Kind failing(String which) {
-            return new Kind(key, which);
+        CommandMix failing(String condition) {
+            return new CommandMix(key, condition);
         }
     }
 
     /** Returns an INSERT of one immediately due command for each {@code n} in {@code numbers}. */
-    static String write(Contender contender, String numbers, Kind kind) {
+    static String write(Contender contender, String numbers, CommandMix mix) {
         String payload =
                 "replace(%s, '~\",\"customer', CASE WHEN %s THEN '~\",\"failsFirst\":true,\"customer' ELSE '~\",\"customer' END)"
-                        .formatted("(" + RowSql.PAYLOAD + ")", kind.fails());
-        String key = kind.key();
+                        .formatted("(" + RowSql.PAYLOAD + ")", mix.fails());
+        String key = mix.key();
         return switch (contender) {
             case PEER_DB_SCHEDULER ->
                 "INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, version) SELECT %s,"
@@ -97,8 +102,8 @@ final class CommandSql {
     }
 
     /** Returns a server-side loop that inserts commands {@code from} to {@code to} - 1. */
-    static String fill(Contender contender, int from, int to, int perTransaction, Kind kind) {
+    static String fill(Contender contender, int from, int to, int perTransaction, CommandMix mix) {
         String numbers = "generate_series(number, least(number + %d, %d)) n".formatted(perTransaction - 1, to - 1);
-        return RowSql.inTransactions(from, to, perTransaction, write(contender, numbers, kind));
+        return RowSql.inTransactions(from, to, perTransaction, write(contender, numbers, mix));
     }
 }

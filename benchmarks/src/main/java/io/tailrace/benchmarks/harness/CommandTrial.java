@@ -2,9 +2,9 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.ContenderProcess;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.harness.CommandSql.Kind;
-import io.tailrace.embedded.harness.Sql;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.benchmarks.harness.CommandSql.CommandMix;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import java.sql.SQLException;
 import java.util.List;
@@ -18,13 +18,13 @@ import java.util.concurrent.TimeUnit;
  * @param warmRows the number of warm-up commands
  * @param recording the name of the flight recording, used with {@code --jfr}
  */
-public record CommandTrial(Arena arena, int warmRows, Contender contender, String recording) {
+public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Contender contender, String recording) {
 
     /** Unmeasured commands that confirm that the contender is running. */
-    private static final int PRIMER = 100;
+    private static final int PROBE_COMMANDS = 100;
 
-    private static final int BURST = 1_000;
-    private static final int PACED = 1_000_000;
+    private static final int FIRST_BURST_NUMBER = 1_000;
+    private static final int FIRST_PACED_NUMBER = 1_000_000;
     private static final int PER_TRANSACTION = 100;
     private static final int WARM_KEYS = 1_000;
 
@@ -35,70 +35,86 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
      * @param latency from commit to first start; present only in the latency trial
      * @param measured the contender's resource usage during the whole trial
      * @param outOfOrder commands that ran after a later one of their key
-     * @param doubled duplicate effects
+     * @param duplicated duplicate effects
      */
-    public record Outcome(double perSecond, Optional<Latency> latency, Measured measured, int outOfOrder, int doubled) {
+    public record Outcome(
+            double perSecond,
+            Optional<LatencySummary> latency,
+            ResourceUsage measured,
+            int outOfOrder,
+            int duplicated) {
 
-        public String line() {
+        public String progressLine() {
             return "%.0f/s%s%s%s"
                             .formatted(
                                     perSecond,
-                                    latency.map(found -> ", " + found.line()).orElse(""),
+                                    latency.map(timing -> ", " + timing.progressLine())
+                                            .orElse(""),
                                     outOfOrder == 0 ? "" : ", %d out of order".formatted(outOfOrder),
-                                    doubled == 0 ? "" : ", %d duplicated".formatted(doubled))
-                    + ", " + DrainTrial.line(measured);
+                                    duplicated == 0 ? "" : ", %d duplicated".formatted(duplicated))
+                    + ", " + DrainTrial.progressLine(measured);
         }
     }
 
     /** A trial's result without the contender's resource usage. */
-    private record Found(double perSecond, Optional<Latency> latency, int commands, int outOfOrder) {}
+    private record Timing(double perSecond, Optional<LatencySummary> latency, int commands, int outOfOrder) {}
 
     @FunctionalInterface
     private interface Body {
-        Found run(Sql sql, Effects effects) throws SQLException;
+        Timing run(SqlRunner sql, EffectTable effects) throws SQLException;
     }
 
     /** Times a burst over many keys, from the first insert to the last effect. */
     public Outcome drain(int commands, int keys) throws Exception {
-        return run(List.of(), (sql, effects) -> burst(sql, effects, commands, Kind.ofKeys(keys)));
+        return run(List.of(), (sql, effects) -> burst(sql, effects, commands, CommandMix.ofKeys(keys)));
     }
 
     /** Times a burst with one key. Peers get one thread, because they keep order only then. */
     public Outcome hotKey(int commands) throws Exception {
         return run(
                 contender.isTailrace() ? List.of() : List.of("--set=threads=1"),
-                (sql, effects) -> burst(sql, effects, commands, Kind.hot()));
+                (sql, effects) -> burst(sql, effects, commands, CommandMix.hot()));
     }
 
     /**
      * Times how fast a blocked key catches up, from its failed head's successful retry to the last effect of the
      * backlog.
      *
-     * @param behind the size of the backlog
+     * @param blocked the size of the backlog
      * @param arriving commands added to the key per second throughout
      */
-    public Outcome behind(int behind, int arriving) throws Exception {
+    public Outcome blocked(int blocked, int arriving) throws Exception {
         return run(List.of(), (sql, effects) -> {
-            sql.execute(
-                    CommandSql.fill(contender, BURST, BURST + 1, 1, Kind.hot().failing("true")));
-            sql.execute(CommandSql.fill(contender, BURST + 1, BURST + 1 + behind, PER_TRANSACTION, Kind.hot()));
+            sql.execute(CommandSql.fill(
+                    contender,
+                    FIRST_BURST_NUMBER,
+                    FIRST_BURST_NUMBER + 1,
+                    1,
+                    CommandMix.hot().failing("true")));
+            sql.execute(CommandSql.fill(
+                    contender,
+                    FIRST_BURST_NUMBER + 1,
+                    FIRST_BURST_NUMBER + 1 + blocked,
+                    PER_TRANSACTION,
+                    CommandMix.hot()));
             // Size the writer for more than the timeout, because it catches up on late rows.
-            PacedWriter writer = writer(sql, arriving, 2 * Effects.PATIENCE_SECONDS, Kind.hot());
+            PacedWriter writer = writer(sql, arriving, 2 * EffectTable.TIMEOUT_SECONDS, CommandMix.hot());
             writer.start();
-            int more;
+            int extra;
             try {
-                effects.await(BURST, BURST + 1 + behind);
+                effects.await(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + 1 + blocked);
             } finally {
-                more = writer.stop();
+                extra = writer.stop();
             }
-            effects.await(PACED, PACED + more);
-            double seconds =
-                    (effects.lastMicros(BURST + 1, BURST + 1 + behind) - effects.lastMicros(BURST, BURST + 1)) / 1e6;
-            return new Found(
-                    behind / seconds,
+            effects.await(FIRST_PACED_NUMBER, FIRST_PACED_NUMBER + extra);
+            double seconds = (effects.lastMicros(FIRST_BURST_NUMBER + 1, FIRST_BURST_NUMBER + 1 + blocked)
+                            - effects.lastMicros(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + 1))
+                    / 1e6;
+            return new Timing(
+                    blocked / seconds,
                     Optional.empty(),
-                    1 + behind + more,
-                    effects.outOfOrder(BURST, BURST + 1 + behind));
+                    1 + blocked + extra,
+                    effects.countOutOfOrder(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + 1 + blocked));
         });
     }
 
@@ -110,56 +126,66 @@ public record CommandTrial(Arena arena, int warmRows, Contender contender, Strin
      */
     public Outcome latency(int perSecond, int leadInSeconds, int seconds) throws Exception {
         return run(List.of(), (sql, effects) -> {
-            Kind kind = Kind.ofKeys(PACED).failing("n % 100 = 7");
-            long longest = leadInSeconds + seconds + TimeUnit.MINUTES.toSeconds(1);
-            PacedWriter writer = writer(sql, perSecond, longest, kind);
+            CommandMix mix = CommandMix.ofKeys(FIRST_PACED_NUMBER).failing("n % 100 = 7");
+            long maxSeconds = leadInSeconds + seconds + TimeUnit.MINUTES.toSeconds(1);
+            PacedWriter writer = writer(sql, perSecond, maxSeconds, mix);
             writer.start();
             Wait.millis(1000L * leadInSeconds);
-            int from = writer.next();
+            int from = writer.nextRow();
             Wait.millis(1000L * seconds);
-            int to = writer.next();
+            int to = writer.nextRow();
             int all = writer.stop();
-            effects.await(PACED, PACED + all);
-            Arrivals arrivals = new Arrivals(all);
-            effects.note(arrivals, PACED, PACED + all);
-            Latency latency = Latency.of(writer::commitMicros, arrivals, from, to);
-            return new Found(latency.rowsPerSecond(), Optional.of(latency), all, 0);
+            effects.await(FIRST_PACED_NUMBER, FIRST_PACED_NUMBER + all);
+            ArrivalTimes arrivals = new ArrivalTimes(all);
+            effects.loadStartTimes(arrivals, FIRST_PACED_NUMBER, FIRST_PACED_NUMBER + all);
+            LatencySummary latency = LatencySummary.of(writer::commitMicros, arrivals, from, to);
+            return new Timing(latency.rowsPerSecond(), Optional.of(latency), all, 0);
         });
     }
 
-    private Found burst(Sql sql, Effects effects, int commands, Kind kind) throws SQLException {
-        long began = Measured.nowMicros();
-        sql.execute(CommandSql.fill(contender, BURST, BURST + commands, PER_TRANSACTION, kind));
-        effects.await(BURST, BURST + commands);
-        double seconds = (effects.lastMicros(BURST, BURST + commands) - began) / 1e6;
-        return new Found(commands / seconds, Optional.empty(), commands, effects.outOfOrder(BURST, BURST + commands));
+    private Timing burst(SqlRunner sql, EffectTable effects, int commands, CommandMix mix) throws SQLException {
+        long startMicros = ResourceUsage.nowMicros();
+        sql.execute(
+                CommandSql.fill(contender, FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + commands, PER_TRANSACTION, mix));
+        effects.await(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + commands);
+        double seconds = (effects.lastMicros(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + commands) - startMicros) / 1e6;
+        return new Timing(
+                commands / seconds,
+                Optional.empty(),
+                commands,
+                effects.countOutOfOrder(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + commands));
     }
 
-    private PacedWriter writer(Sql sql, int perSecond, long seconds, Kind kind) {
-        String numbers = "generate_series(?::bigint + %1$d, ?::bigint + %1$d) n".formatted(PACED);
+    private PacedWriter writer(SqlRunner sql, int perSecond, long seconds, CommandMix mix) {
+        String numbers = "generate_series(?::bigint + %1$d, ?::bigint + %1$d) n".formatted(FIRST_PACED_NUMBER);
         return new PacedWriter(
                 sql,
-                CommandSql.write(contender, numbers, kind),
-                Shape.ONE,
+                CommandSql.write(contender, numbers, mix),
+                TransactionSize.ONE,
                 perSecond,
                 Math.toIntExact(seconds * perSecond));
     }
 
-    private Outcome run(List<String> more, Body body) throws Exception {
-        Ground ground = arena.ground(contender);
-        ground.warm().beginHere();
-        ground.warm().sql().execute(CommandSql.fill(contender, 0, warmRows, PER_TRANSACTION, Kind.ofKeys(WARM_KEYS)));
-        ground.bench().beginHere();
-        arena.reset(contender);
-        try (ContenderJvm jvm = arena.start(contender, Optional.of(recording), more);
-                Effects effects = new Effects(ground.bench().sql().connect())) {
+    private Outcome run(List<String> extra, Body body) throws Exception {
+        BenchmarkPostgres postgres = environment.postgres(contender);
+        postgres.warmUp().clearBacklog();
+        postgres.warmUp()
+                .sql()
+                .execute(CommandSql.fill(contender, 0, warmRows, PER_TRANSACTION, CommandMix.ofKeys(WARM_KEYS)));
+        postgres.measured().clearBacklog();
+        environment.reset(contender);
+        try (ContenderJvm jvm = environment.start(contender, Optional.of(recording), extra);
+                EffectTable effects = new EffectTable(postgres.measured().sql().connect())) {
             jvm.await(ContenderProcess.FOLLOWING);
-            ground.bench().sql().execute(CommandSql.fill(contender, 0, PRIMER, 1, Kind.ofKeys(PRIMER)));
-            effects.await(0, PRIMER);
-            Found found = body.run(ground.bench().sql(), effects);
-            jvm.send(ContenderProcess.STOP + (PRIMER + found.commands()));
-            Measured measured = jvm.result();
-            return new Outcome(found.perSecond(), found.latency(), measured, found.outOfOrder(), effects.doubled());
+            postgres.measured()
+                    .sql()
+                    .execute(CommandSql.fill(contender, 0, PROBE_COMMANDS, 1, CommandMix.ofKeys(PROBE_COMMANDS)));
+            effects.await(0, PROBE_COMMANDS);
+            Timing timing = body.run(postgres.measured().sql(), effects);
+            jvm.send(ContenderProcess.STOP + (PROBE_COMMANDS + timing.commands()));
+            ResourceUsage measured = jvm.result();
+            return new Outcome(
+                    timing.perSecond(), timing.latency(), measured, timing.outOfOrder(), effects.countDuplicates());
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.ContenderProcess;
-import io.tailrace.benchmarks.contender.Measured;
+import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.embedded.harness.JavaProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,8 +24,8 @@ final class ContenderJvm extends JavaProcess {
     }
 
     /** Waits for the measurement and for a successful exit. */
-    Measured result() {
-        Measured measured = Measured.of(await(ContenderProcess.RESULT));
+    ResourceUsage result() {
+        ResourceUsage measured = ResourceUsage.of(await(ContenderProcess.RESULT));
         int status = awaitExit(EXIT_TIMEOUT);
         if (status != 0) {
             throw failure("exited with code " + status);

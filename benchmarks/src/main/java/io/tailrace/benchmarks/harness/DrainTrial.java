@@ -1,8 +1,8 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.contender.Site;
+import io.tailrace.benchmarks.contender.ResourceUsage;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
@@ -15,42 +15,42 @@ import java.util.stream.Collectors;
  *
  * @param rows the size of the backlog
  */
-public record DrainTrial(Arena arena, int rows) {
+public record DrainTrial(BenchmarkEnvironment environment, int rows) {
 
     /**
      * Measures a contender whose slots, topics and rows are prepared.
      *
      * @param recording the name of the flight recording, used with {@code --jfr}
      */
-    public Measured of(Contender contender, String recording) throws IOException, SQLException {
-        Measured measured;
+    public ResourceUsage measure(Contender contender, String recording) throws IOException, SQLException {
+        ResourceUsage measured;
         List<String> arguments = List.of("--rows", Integer.toString(rows));
-        try (ContenderJvm jvm = arena.start(contender, Optional.of(recording), arguments)) {
+        try (ContenderJvm jvm = environment.start(contender, Optional.of(recording), arguments)) {
             measured = jvm.result();
         }
         if (measured.rows() < rows / 2) {
             throw new IllegalStateException("%s delivered most of the %d rows in its first batch; increase --rows"
                     .formatted(contender.text(), rows));
         }
-        Optional<String> topic = contender.topic(Site.BENCH);
+        Optional<String> topic = contender.topic(BenchmarkDatabase.MEASURED);
         if (topic.isPresent()) {
-            check(contender, arena.topics().read(topic.get(), rows));
+            check(contender, environment.topics().read(topic.get(), rows));
         }
         return measured;
     }
 
-    private void check(Contender contender, KafkaTopics.Delivery delivery) {
+    private void check(Contender contender, BenchmarkTopics.TopicCounts delivery) {
         if (delivery.distinct() != rows || (contender.isExactlyOnce() && delivery.repeated() > 0)) {
             throw new IllegalStateException("%s delivered %d rows of %d, and %d more than once"
                     .formatted(contender.text(), delivery.distinct(), rows, delivery.repeated()));
         }
     }
 
-    public static String line(Measured measured) {
-        String neighbours = measured.cpuMicrosPerRowByNeighbour().entrySet().stream()
-                .map(one -> "%s %.1f".formatted(one.getKey(), one.getValue()))
+    public static String progressLine(ResourceUsage measured) {
+        String serverCpu = measured.cpuMicrosPerRowByNeighbour().entrySet().stream()
+                .map(entry -> "%s %.1f".formatted(entry.getKey(), entry.getValue()))
                 .collect(Collectors.joining(", "));
         return "%.0f rows/s, %.1f µs CPU per row (%s), %.0f MiB"
-                .formatted(measured.rowsPerSecond(), measured.cpuMicrosPerRow(), neighbours, measured.maxHeapMiB());
+                .formatted(measured.rowsPerSecond(), measured.cpuMicrosPerRow(), serverCpu, measured.maxHeapMiB());
     }
 }

@@ -1,11 +1,11 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.ContenderProcess;
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.benchmarks.contender.Site;
-import io.tailrace.embedded.harness.Sql;
-import io.tailrace.embedded.harness.Threads;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.embedded.harness.BackgroundThreads;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 
 /** Measures how soon a contender delivers rows that are written at a steady rate. */
-public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seconds) {
+public record LatencyTrial(BenchmarkEnvironment environment, TransactionSize shape, int rowsPerSecond, int seconds) {
 
     /** From the first delivered row to the first measured one. */
     private static final long SETTLE_SECONDS = 5;
@@ -31,46 +31,47 @@ public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seco
      * @param since when a row's latency starts, in microseconds since the epoch
      * @param topic empty if the contender records the arrivals itself
      */
-    private record Track(PacedWriter writer, Arrivals arrivals, IntToLongFunction since, Optional<String> topic) {
+    private record RowFlow(PacedWriter writer, ArrivalTimes arrivals, IntToLongFunction since, Optional<String> topic) {
 
         void await(int rows) {
-            if (topic.isPresent() && !Wait.until(TIMEOUT, 10, () -> arrivals.seen() >= rows)) {
+            if (topic.isPresent() && !Wait.until(TIMEOUT, 10, () -> arrivals.count() >= rows)) {
                 throw new IllegalStateException(
-                        "only %d of %d rows arrived before the timeout".formatted(arrivals.seen(), rows));
+                        "only %d of %d rows arrived before the timeout".formatted(arrivals.count(), rows));
             }
         }
     }
 
     /** Times events from their commit. If {@code commandsPerSecond} is above 0, times commands from when they are due while events flow. */
-    public Latency measure(Contender contender, Optional<String> recording, int commandsPerSecond) throws Exception {
-        SiteTables tables = arena.ground(contender).bench();
-        tables.beginHere();
-        arena.reset(contender);
-        Path recorded = arena.file("arrivals");
-        try (ContenderJvm jvm = arena.start(contender, recording, List.of("--arrivals", recorded.toString()));
-                Threads readers = new Threads()) {
+    public LatencySummary measure(Contender contender, Optional<String> recording, int commandsPerSecond)
+            throws Exception {
+        DatabaseSetup tables = environment.postgres(contender).measured();
+        tables.clearBacklog();
+        environment.reset(contender);
+        Path recorded = environment.file("arrivals");
+        try (ContenderJvm jvm = environment.start(contender, recording, List.of("--arrivals", recorded.toString()));
+                BackgroundThreads readers = new BackgroundThreads()) {
             jvm.await(ContenderProcess.FOLLOWING);
             // A writer's schedule starts when it is created.
-            List<Track> tracks = commandsPerSecond == 0
+            List<RowFlow> flows = commandsPerSecond == 0
                     ? List.of(events(tables.sql(), contender))
                     : List.of(commands(tables.sql(), commandsPerSecond), events(tables.sql(), contender));
-            for (Track track : tracks) {
-                track.topic()
-                        .map(arena.topics()::scan)
-                        .ifPresent(scan -> track.arrivals().follow(scan, readers));
-                track.writer().start();
+            for (RowFlow flow : flows) {
+                flow.topic()
+                        .map(environment.topics()::scan)
+                        .ifPresent(scan -> flow.arrivals().follow(scan, readers));
+                flow.writer().start();
             }
-            tracks.forEach(track -> track.await(1));
-            Track measured = tracks.get(0);
+            flows.forEach(flow -> flow.await(1));
+            RowFlow measured = flows.get(0);
             Wait.millis(1000 * SETTLE_SECONDS);
-            int from = measured.writer().next();
+            int from = measured.writer().nextRow();
             Wait.millis(1000L * seconds);
-            int to = measured.writer().next();
+            int to = measured.writer().nextRow();
             int all = 0;
-            for (Track track : tracks) {
-                int written = track.writer().stop();
+            for (RowFlow flow : flows) {
+                int written = flow.writer().stop();
                 readers.requireHealthy();
-                track.await(written);
+                flow.await(written);
                 all += written;
             }
             jvm.send(ContenderProcess.STOP + all);
@@ -78,23 +79,24 @@ public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seco
             if (measured.topic().isEmpty()) {
                 measured.arrivals().load(recorded);
             }
-            return Latency.of(measured.since(), measured.arrivals(), from, to);
+            return LatencySummary.of(measured.since(), measured.arrivals(), from, to);
         }
     }
 
-    private Track events(Sql sql, Contender contender) {
+    private RowFlow events(SqlRunner sql, Contender contender) {
         int maxRows = maxRows(rowsPerSecond);
         String insert = RowSql.write(contender.outbox(), RowSql.NUMBERED);
         PacedWriter writer = new PacedWriter(sql, insert, shape, rowsPerSecond, maxRows);
-        return new Track(writer, new Arrivals(maxRows), writer::commitMicros, contender.topic(Site.BENCH));
+        return new RowFlow(
+                writer, new ArrivalTimes(maxRows), writer::commitMicros, contender.topic(BenchmarkDatabase.MEASURED));
     }
 
-    private Track commands(Sql sql, int perSecond) {
+    private RowFlow commands(SqlRunner sql, int perSecond) {
         long step = TimeUnit.SECONDS.toMicros(1) / perSecond;
-        long first = Measured.nowMicros() + AHEAD_MICROS;
+        long first = ResourceUsage.nowMicros() + AHEAD_MICROS;
         String insert = RowSql.schedule(RowSql.NUMBERED, first, step);
-        PacedWriter writer = new PacedWriter(sql, insert, Shape.ONE, perSecond, maxRows(perSecond));
-        Arrivals arrivals = new Arrivals(maxRows(perSecond));
+        PacedWriter writer = new PacedWriter(sql, insert, TransactionSize.ONE, perSecond, maxRows(perSecond));
+        ArrivalTimes arrivals = new ArrivalTimes(maxRows(perSecond));
         IntToLongFunction since = row -> {
             long due = first + row * step;
             if (writer.commitMicros(row) > due) {
@@ -105,7 +107,7 @@ public record LatencyTrial(Arena arena, Shape shape, int rowsPerSecond, int seco
             }
             return due;
         };
-        return new Track(writer, arrivals, since, Optional.of(Site.BENCH.commandsTopic()));
+        return new RowFlow(writer, arrivals, since, Optional.of(BenchmarkDatabase.MEASURED.commandsTopic()));
     }
 
     private int maxRows(int perSecond) {

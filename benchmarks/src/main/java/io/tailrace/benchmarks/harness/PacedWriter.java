@@ -1,8 +1,8 @@
 package io.tailrace.benchmarks.harness;
 
-import io.tailrace.benchmarks.contender.Measured;
-import io.tailrace.embedded.harness.Sql;
-import io.tailrace.embedded.harness.Threads;
+import io.tailrace.benchmarks.contender.ResourceUsage;
+import io.tailrace.embedded.harness.BackgroundThreads;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -18,22 +18,22 @@ final class PacedWriter {
 
     private static final int CONNECTIONS = 8;
 
-    private final Sql sql;
+    private final SqlRunner sql;
     private final String write;
     private final int rowsPerTransaction;
     private final double nanosPerTransaction;
     private final AtomicLongArray commitMicros;
     private final AtomicLong nextTransaction = new AtomicLong();
-    private final Threads threads = new Threads();
-    private final long began = System.nanoTime();
+    private final BackgroundThreads threads = new BackgroundThreads();
+    private final long startNanos = System.nanoTime();
 
     /** @param write an INSERT whose two parameters are the first and last row number */
-    PacedWriter(Sql sql, String write, Shape shape, int rowsPerSecond, int mostRows) {
+    PacedWriter(SqlRunner sql, String write, TransactionSize shape, int rowsPerSecond, int maxRows) {
         this.sql = sql;
         this.write = write;
         this.rowsPerTransaction = shape.rowsPerTransaction();
         this.nanosPerTransaction = 1e9 * rowsPerTransaction / rowsPerSecond;
-        this.commitMicros = new AtomicLongArray(mostRows);
+        this.commitMicros = new AtomicLongArray(maxRows);
     }
 
     void start() {
@@ -43,7 +43,7 @@ final class PacedWriter {
     }
 
     /** Returns the next row number. Lower rows are committed or about to be. */
-    int next() {
+    int nextRow() {
         return Math.toIntExact(nextTransaction.get() * rowsPerTransaction);
     }
 
@@ -56,7 +56,7 @@ final class PacedWriter {
     int stop() {
         threads.close();
         threads.requireHealthy();
-        return next();
+        return nextRow();
     }
 
     private void write() throws SQLException {
@@ -65,13 +65,13 @@ final class PacedWriter {
             connection.setAutoCommit(false);
             while (threads.isRunning()) {
                 long transaction = nextTransaction.getAndIncrement();
-                Wait.untilNanoTime(began + (long) (transaction * nanosPerTransaction));
+                Wait.untilNanoTime(startNanos + (long) (transaction * nanosPerTransaction));
                 long first = transaction * rowsPerTransaction;
                 statement.setLong(1, first);
                 statement.setLong(2, first + rowsPerTransaction - 1);
                 statement.execute();
                 connection.commit();
-                long now = Measured.nowMicros();
+                long now = ResourceUsage.nowMicros();
                 for (int i = 0; i < rowsPerTransaction; i++) {
                     commitMicros.set(Math.toIntExact(first + i), now);
                 }

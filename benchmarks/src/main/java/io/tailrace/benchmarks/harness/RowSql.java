@@ -1,7 +1,7 @@
 package io.tailrace.benchmarks.harness;
 
-import io.tailrace.benchmarks.contender.Contender.Outbox;
-import io.tailrace.benchmarks.contender.Site;
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
+import io.tailrace.benchmarks.contender.Contender.OutboxKind;
 import java.util.List;
 
 /**
@@ -55,12 +55,12 @@ final class RowSql {
     private RowSql() {}
 
     /** Returns the tables of an outbox; none for WAL messages. */
-    static List<String> tables(Outbox outbox) {
+    static List<String> tables(OutboxKind outbox) {
         return switch (outbox) {
-            case TAILRACE -> List.of(events(), commands());
+            case TAILRACE -> List.of(outboxTable(), commandTable());
             case TAILRACE_MESSAGES -> List.of();
             case EVENT_ROUTER -> List.of(EVENT_ROUTER_NAME);
-            case COMMANDS -> CommandSql.NAMES;
+            case COMMANDS -> CommandSql.TABLE_NAMES;
         };
     }
 
@@ -68,14 +68,14 @@ final class RowSql {
      * Returns a statement that writes one event for each {@code n} in {@code numbers}. For WAL messages it is a
      * single-row query.
      */
-    static String write(Outbox outbox, String numbers) {
-        if (outbox == Outbox.TAILRACE_MESSAGES) {
+    static String write(OutboxKind outbox, String numbers) {
+        if (outbox == OutboxKind.TAILRACE_MESSAGES) {
             return "SELECT count(tailrace.emit(%s, %s, (%s)::json, NULL, NULL, NULL, NULL, %s)) FROM %s"
                     .formatted(NAME, KEY, PAYLOAD, ORIGIN, numbers);
         }
         String into = switch (outbox) {
             case TAILRACE ->
-                events() + " (event_name, ordering_key, payload, " + ORIGIN_COLUMNS + ") SELECT " + NAME + ", ";
+                outboxTable() + " (event_name, ordering_key, payload, " + ORIGIN_COLUMNS + ") SELECT " + NAME + ", ";
             case EVENT_ROUTER ->
                 EVENT_ROUTER_NAME + " (id, aggregatetype, type, aggregateid, payload, " + ORIGIN_COLUMNS
                         + ") SELECT gen_random_uuid(), 'order', " + NAME + ", ";
@@ -86,21 +86,21 @@ final class RowSql {
 
     /** Returns an INSERT of commands that are due {@code step} microseconds apart, from epoch microsecond {@code first}. */
     static String schedule(String numbers, long first, long step) {
-        return "INSERT INTO " + commands() + " (command_name, ordering_key, payload, run_at, " + ORIGIN_COLUMNS
+        return "INSERT INTO " + commandTable() + " (command_name, ordering_key, payload, run_at, " + ORIGIN_COLUMNS
                 + ") SELECT 'send-reminder', " + KEY + ", (" + PAYLOAD + ")::json, timestamptz 'epoch' + (" + first
                 + " + n * " + step + ") * interval '1 microsecond', " + ORIGIN + " FROM " + numbers;
     }
 
-    private static String events() {
-        return Site.tables().qualified(Site.tables().outbox());
+    private static String outboxTable() {
+        return BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().outbox());
     }
 
-    private static String commands() {
-        return Site.tables().qualified(Site.tables().internalCommand());
+    private static String commandTable() {
+        return BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().internalCommand());
     }
 
     /** Returns a server-side loop that inserts rows 0 to {@code rows} - 1. */
-    static String fill(Outbox outbox, int rows, int rowsPerTransaction) {
+    static String fill(OutboxKind outbox, int rows, int rowsPerTransaction) {
         String write = write(outbox, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
         return inTransactions(0, rows, rowsPerTransaction, write.replaceFirst("^SELECT", "PERFORM"));
     }

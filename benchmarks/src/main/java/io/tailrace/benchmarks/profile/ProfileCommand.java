@@ -1,7 +1,7 @@
 package io.tailrace.benchmarks.profile;
 
 import io.tailrace.benchmarks.contender.DrainEvent;
-import io.tailrace.benchmarks.contender.Measured;
+import io.tailrace.benchmarks.contender.ResourceUsage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -43,13 +43,14 @@ public final class ProfileCommand implements Callable<Integer> {
                 .max(Comparator.comparing(RecordedEvent::getStartTime))
                 .orElseThrow(() ->
                         new IllegalArgumentException(recording + " contains no drain; record one with capture --jfr"));
-        Measured measured = Measured.of(drain.getString(DrainEvent.MEASURED));
+        ResourceUsage measured = ResourceUsage.of(drain.getString(DrainEvent.MEASURED));
         System.out.print(table(measured, samples(events, drain.getStartTime(), drain.getEndTime())));
         return 0;
     }
 
-    private static Map<String, Map<Part, Integer>> samples(List<RecordedEvent> events, Instant from, Instant to) {
-        Map<String, Map<Part, Integer>> byThread = new TreeMap<>();
+    private static Map<String, Map<ProfileCategory, Integer>> samples(
+            List<RecordedEvent> events, Instant from, Instant to) {
+        Map<String, Map<ProfileCategory, Integer>> byThread = new TreeMap<>();
         for (RecordedEvent event : events) {
             boolean within = !event.getStartTime().isBefore(from)
                     && !event.getStartTime().isAfter(to);
@@ -60,8 +61,8 @@ public final class ProfileCommand implements Callable<Integer> {
             List<String> frames = event.getStackTrace().getFrames().stream()
                     .map(ProfileCommand::name)
                     .toList();
-            byThread.computeIfAbsent(String.valueOf(thread), any -> new EnumMap<>(Part.class))
-                    .merge(Part.of(frames), 1, Integer::sum);
+            byThread.computeIfAbsent(String.valueOf(thread), any -> new EnumMap<>(ProfileCategory.class))
+                    .merge(ProfileCategory.of(frames), 1, Integer::sum);
         }
         return byThread;
     }
@@ -71,7 +72,7 @@ public final class ProfileCommand implements Callable<Integer> {
     }
 
     /** Lists threads by CPU time, and splits each thread's time among categories in proportion to its samples. */
-    private static String table(Measured measured, Map<String, Map<Part, Integer>> samples) {
+    private static String table(ResourceUsage measured, Map<String, Map<ProfileCategory, Integer>> samples) {
         StringBuilder text = new StringBuilder(line(
                 "%.0f rows/s, %.1f µs CPU per row (while recording)",
                 measured.rowsPerSecond(), measured.cpuMicrosPerRow()));
@@ -82,16 +83,18 @@ public final class ProfileCommand implements Callable<Integer> {
                 .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
                 .forEach(thread -> {
                     text.append(line("%6.1f µs  %s", thread.getValue(), thread.getKey()));
-                    Map<Part, Integer> parts = samples.getOrDefault(thread.getKey(), Map.of());
-                    int all =
-                            parts.values().stream().mapToInt(Integer::intValue).sum();
-                    parts.entrySet().stream()
-                            .sorted(Map.Entry.<Part, Integer>comparingByValue().reversed())
-                            .forEach(part -> text.append(line(
+                    Map<ProfileCategory, Integer> categories = samples.getOrDefault(thread.getKey(), Map.of());
+                    int all = categories.values().stream()
+                            .mapToInt(Integer::intValue)
+                            .sum();
+                    categories.entrySet().stream()
+                            .sorted(Map.Entry.<ProfileCategory, Integer>comparingByValue()
+                                    .reversed())
+                            .forEach(category -> text.append(line(
                                     "          %6.2f µs %3.0f %%  %s",
-                                    thread.getValue() * part.getValue() / all,
-                                    100.0 * part.getValue() / all,
-                                    part.getKey().text())));
+                                    thread.getValue() * category.getValue() / all,
+                                    100.0 * category.getValue() / all,
+                                    category.getKey().text())));
                 });
         text.append(line("%6.1f µs  not attributed to a thread", measured.cpuMicrosPerRow() - threads));
         return text.toString();

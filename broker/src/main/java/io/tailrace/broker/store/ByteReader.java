@@ -5,103 +5,104 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the binary values that {@link ByteWriter} encodes. Throws {@link UnusableState} for malformed input. Not
+ * Decodes the binary values that {@link ByteWriter} encodes. Throws {@link UnusableStateException} for malformed input. Not
  * thread-safe.
  */
 public final class ByteReader {
 
     private final byte[] array;
-    private int at;
+    private int position;
 
     public ByteReader(Bytes bytes) {
         this.array = bytes.array();
     }
 
     /** Reads a format version byte and rejects unsupported versions. */
-    public ByteReader version(int newest, String what) {
-        int version = byte1();
-        if (version < 1 || version > newest) {
-            throw new UnusableState(
+    public ByteReader readVersion(int maxVersion, String description) {
+        int version = readByte();
+        if (version < 1 || version > maxVersion) {
+            throw new UnusableStateException(
                     "%s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
-                            .formatted(what, version, newest));
+                            .formatted(description, version, maxVersion));
         }
         return this;
     }
 
     /** Whether all bytes are read. Values from an older release end before the fields that were added later. */
     public boolean isAtEnd() {
-        return at == array.length;
+        return position == array.length;
     }
 
     /** Reads an unsigned byte. */
-    public int byte1() {
-        if (at == array.length) {
-            throw torn();
+    public int readByte() {
+        if (position == array.length) {
+            throw corruptValue();
         }
-        return array[at++] & 0xFF;
+        return array[position++] & 0xFF;
     }
 
     /** Reads one byte as a 1-based index into the constants. */
-    public <T> T constant(T[] constants, String what) {
-        int code = byte1();
+    public <T> T readEnum(T[] constants, String description) {
+        int code = readByte();
         if (code < 1 || code > constants.length) {
-            throw new UnusableState(what + " " + code + ": it was written by a newer release. Upgrade to that release");
+            throw new UnusableStateException(
+                    description + " " + code + ": it was written by a newer release. Upgrade to that release");
         }
         return constants[code - 1];
     }
 
     /** Reads eight bytes, big endian. */
-    public long long8() {
+    public long readLong() {
         long value = 0;
         for (int i = 0; i < 8; i++) {
-            value = value << 8 | byte1();
+            value = value << 8 | readByte();
         }
         return value;
     }
 
-    /** Reads a value written by {@link ByteWriter#varint(long)}. */
-    public long varint() {
+    /** Reads a value written by {@link ByteWriter#writeVarlong(long)}. */
+    public long readVarlong() {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
-            int next = byte1();
+            int next = readByte();
             value |= (long) (next & 0x7F) << shift;
             if (next < 0x80) {
                 return value;
             }
         }
-        throw torn();
+        throw corruptValue();
     }
 
     /** Reads a varint that must fit an int. */
-    public int int4() {
-        return Math.toIntExact(varint());
+    public int readVarint() {
+        return Math.toIntExact(readVarlong());
     }
 
     /** Reads length-prefixed bytes. */
-    public Bytes bytes() {
-        return take(int4());
+    public Bytes readBytes() {
+        return readRaw(readVarint());
     }
 
-    /** Reads a value written by {@link ByteWriter#nullable}. */
-    public @Nullable Bytes nullable() {
-        int length = int4();
-        return length == 0 ? null : take(length - 1);
+    /** Reads a value written by {@link ByteWriter#writeNullableBytes}. */
+    public @Nullable Bytes readNullableBytes() {
+        int length = readVarint();
+        return length == 0 ? null : readRaw(length - 1);
     }
 
-    public String text() {
-        return bytes().utf8();
+    public String readString() {
+        return readBytes().utf8();
     }
 
-    private Bytes take(int length) {
-        if (length < 0 || length > array.length - at) {
-            throw torn();
+    private Bytes readRaw(int length) {
+        if (length < 0 || length > array.length - position) {
+            throw corruptValue();
         }
-        at += length;
-        return Bytes.of(Arrays.copyOfRange(array, at - length, at));
+        position += length;
+        return Bytes.of(Arrays.copyOfRange(array, position - length, position));
     }
 
-    private static UnusableState torn() {
-        return new UnusableState(
+    private static UnusableStateException corruptValue() {
+        return new UnusableStateException(
                 "a state store contains a corrupt value. Delete this instance's state directory; it is rebuilt from Kafka");
     }
 }

@@ -14,13 +14,13 @@ public final class ByteWriter {
         this.out = new ByteArrayOutputStream(expectedSize);
     }
 
-    public ByteWriter byte1(int value) {
+    public ByteWriter writeByte(int value) {
         out.write(value);
         return this;
     }
 
     /** Writes eight bytes, big endian, so that non-negative numbers sort correctly as bytes. */
-    public ByteWriter long8(long value) {
+    public ByteWriter writeLong(long value) {
         for (int shift = 56; shift >= 0; shift -= 8) {
             out.write((int) (value >>> shift));
         }
@@ -28,7 +28,7 @@ public final class ByteWriter {
     }
 
     /** Writes seven bits per byte, least significant first. */
-    public ByteWriter varint(long value) {
+    public ByteWriter writeVarlong(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
             out.write((int) (rest & 0x7F) | 0x80);
@@ -39,27 +39,29 @@ public final class ByteWriter {
     }
 
     /** Writes the length, then the bytes. */
-    public ByteWriter bytes(Bytes value) {
-        return varint(value.length()).raw(value);
+    public ByteWriter writeBytes(Bytes value) {
+        return writeVarlong(value.length()).writeRaw(value);
     }
 
     /** Writes 0 for null; otherwise the length plus one, then the bytes. */
-    public ByteWriter nullable(@Nullable Bytes value) {
-        return value == null ? varint(0) : varint(value.length() + 1L).raw(value);
+    public ByteWriter writeNullableBytes(@Nullable Bytes value) {
+        return value == null
+                ? writeVarlong(0)
+                : writeVarlong(value.length() + 1L).writeRaw(value);
     }
 
     /** Writes length-prefixed UTF-8. */
-    public ByteWriter text(String value) {
-        return bytes(Bytes.utf8(value));
+    public ByteWriter writeString(String value) {
+        return writeBytes(Bytes.utf8(value));
     }
 
     /** Writes the bytes without a length. */
-    public ByteWriter raw(Bytes value) {
+    public ByteWriter writeRaw(Bytes value) {
         out.writeBytes(value.array());
         return this;
     }
 
-    public Bytes done() {
+    public Bytes toBytes() {
         return Bytes.of(out.toByteArray());
     }
 }

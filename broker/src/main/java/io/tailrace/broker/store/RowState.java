@@ -7,7 +7,7 @@ public enum RowState {
     /** Queued until the row is due and no earlier row blocks it. */
     WAITING,
     /** Dispatched to an executor, whose reply is pending. */
-    RELEASED,
+    DISPATCHED,
     /** Written as a dead letter. The key is stopped at this row until an operator replays, skips or discards it. */
-    HALTED
+    STOPPED
 }

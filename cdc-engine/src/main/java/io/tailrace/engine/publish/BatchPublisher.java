@@ -1,16 +1,16 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.engine.capture.Captured;
-import io.tailrace.engine.capture.Captured.What;
-import io.tailrace.engine.capture.ChangeMapper;
-import io.tailrace.engine.capture.RawRecord;
-import io.tailrace.engine.capture.SizeLimit;
-import io.tailrace.engine.log.Change;
-import io.tailrace.engine.log.LogPoint;
-import io.tailrace.engine.log.LogStream;
-import io.tailrace.engine.publish.BatchWatcher.Step;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.mapping.CapturedRecord;
+import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.mapping.MappedChange;
+import io.tailrace.engine.mapping.MappedChange.ChangeType;
+import io.tailrace.engine.mapping.RecordSizeLimit;
+import io.tailrace.engine.publish.BatchListener.PublishStep;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.WalChange;
+import io.tailrace.engine.wal.WalLocation;
+import io.tailrace.engine.wal.WalStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,33 +31,33 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread delivers batches; {@link #stop} may be called from another.
  */
-public final class BatchPublisher implements LogStream.ChangeSink {
+public final class BatchPublisher implements WalStream.ChangeSink {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchPublisher.class);
 
     /** A batch with fewer changes is committed immediately. */
-    private static final int FLOWING = 64;
+    private static final int MIN_BACKLOG_BATCH_SIZE = 64;
 
     /** Rows older than this indicate a backlog. Clock skew is corrected, except in the first moments after a start. */
-    private static final long BACKLOG_MICROS = 1_000_000;
+    private static final long BACKLOG_AGE_MICROS = 1_000_000;
 
     /** Limits how long read-committed consumers wait for a transaction during a backlog. */
-    private static final long LONGEST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_TRANSACTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ChangeMapper mapper;
     private final ResumeCursor cursor;
     private final RawProducer producer;
-    private final OverdueCommands commands;
-    private final Progress progress;
-    private final Consumer<Batch> report;
-    private final BatchWatcher watcher;
+    private final OverdueCommandSorter commandSorter;
+    private final CaptureProgress progress;
+    private final Consumer<BatchStats> onCommit;
+    private final BatchListener listener;
     private final LongSupplier nanoTime;
 
     // Held during a batch, so that a stop can wait for the batch instead of aborting its transaction.
-    private final ReentrantLock batch = new ReentrantLock();
-    private Open open;
+    private final ReentrantLock batchLock = new ReentrantLock();
+    private PendingBatch pending;
     private volatile boolean stopped;
-    private volatile Position committed;
+    private volatile WalPosition committed;
 
     /**
      * Statistics of a batch that Kafka has committed.
@@ -66,46 +66,46 @@ public final class BatchPublisher implements LogStream.ChangeSink {
      * @param omitted rows that were sent without their payload
      * @param commits one location for each database transaction
      */
-    public record Batch(int rows, int skipped, int omitted, Duration took, List<LogPoint> commits) {}
+    public record BatchStats(int rows, int skipped, int omitted, Duration duration, List<WalLocation> commits) {}
 
     public BatchPublisher(
             ChangeMapper mapper,
             ResumeCursor cursor,
             RawProducer producer,
-            Progress progress,
-            Consumer<Batch> report,
-            BatchWatcher watcher,
+            CaptureProgress progress,
+            Consumer<BatchStats> onCommit,
+            BatchListener listener,
             LongSupplier nanoTime) {
         this.mapper = Objects.requireNonNull(mapper);
         this.cursor = Objects.requireNonNull(cursor);
         this.producer = Objects.requireNonNull(producer);
-        this.commands = new OverdueCommands(producer::send);
+        this.commandSorter = new OverdueCommandSorter(producer::send);
         this.progress = progress;
-        this.report = report;
+        this.onCommit = onCommit;
         this.committed = cursor.position();
-        this.watcher = Objects.requireNonNull(watcher);
+        this.listener = Objects.requireNonNull(listener);
         this.nanoTime = Objects.requireNonNull(nanoTime);
-        this.open = new Open(cursor.isSearching());
+        this.pending = new PendingBatch(cursor.isResuming());
     }
 
     /** The last position that Kafka has committed. */
-    public Position committed() {
+    public WalPosition committed() {
         return committed;
     }
 
     @Override
-    public boolean take(List<Change> changes) throws InterruptedException {
-        batch.lockInterruptibly();
+    public boolean accept(List<WalChange> changes) throws InterruptedException {
+        batchLock.lockInterruptibly();
         try {
             // After a stop, the next run reads the remaining changes again.
             if (stopped) {
                 return false;
             }
-            if (open.began == 0) {
-                open.began = nanoTime.getAsLong();
+            if (pending.startNanos == 0) {
+                pending.startNanos = nanoTime.getAsLong();
             }
             add(changes);
-            if (changes.size() >= FLOWING && mayGrow()) {
+            if (changes.size() >= MIN_BACKLOG_BATCH_SIZE && shouldKeepTransactionOpen()) {
                 return false;
             }
             commit();
@@ -120,7 +120,7 @@ public final class BatchPublisher implements LogStream.ChangeSink {
             stopped = true;
             throw e;
         } finally {
-            batch.unlock();
+            batchLock.unlock();
         }
     }
 
@@ -129,120 +129,122 @@ public final class BatchPublisher implements LogStream.ChangeSink {
      *
      * @return false if a batch is still in progress after the timeout
      */
-    public boolean stop(Duration patience) throws InterruptedException {
+    public boolean stop(Duration timeout) throws InterruptedException {
         stopped = true;
-        if (!batch.tryLock(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (!batchLock.tryLock(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
             return false;
         }
-        batch.unlock();
+        batchLock.unlock();
         return true;
     }
 
     /** Whether more rows are expected, and the transaction is young enough to wait for them. */
-    private boolean mayGrow() {
-        if (open.commits.isEmpty() || nanoTime.getAsLong() - open.began >= LONGEST_NANOS) {
+    private boolean shouldKeepTransactionOpen() {
+        if (pending.commits.isEmpty() || nanoTime.getAsLong() - pending.startNanos >= MAX_TRANSACTION_NANOS) {
             return false;
         }
-        LogPoint last = open.commits.get(open.commits.size() - 1);
-        return commands.isBackdated() || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_MICROS;
+        WalLocation last = pending.commits.get(pending.commits.size() - 1);
+        return commandSorter.isBackdated() || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_AGE_MICROS;
     }
 
-    private void add(List<Change> changes) {
-        for (Change change : changes) {
-            Captured captured = mapper.map(change);
-            LogPoint at = captured.at();
-            if (captured.what() == What.COMMIT || at.txId() == Position.NO_TRANSACTION) {
-                cursor.takeCommit(at.commitLsn());
-            } else if (isNew(captured)) {
-                captured.record().ifPresent(record -> send(captured, record));
-                open.take(captured);
+    private void add(List<WalChange> changes) {
+        for (WalChange change : changes) {
+            MappedChange mapped = mapper.map(change);
+            WalLocation location = mapped.location();
+            if (mapped.type() == ChangeType.COMMIT || location.txId() == WalPosition.NO_TRANSACTION) {
+                cursor.advanceToCommit(location.commitLsn());
+            } else if (advanceCursor(mapped)) {
+                mapped.record().ifPresent(record -> send(mapped, record));
+                pending.take(mapped);
             } else {
-                open.skipped++;
+                pending.skipped++;
             }
-            if (captured.what() == What.HEARTBEAT) {
-                open.heartbeatMicros = at.commitMicros();
-                captured.oldestOpenXid().ifPresent(xid -> cursor.takeOldestOpen(at, xid));
+            if (mapped.type() == ChangeType.HEARTBEAT) {
+                pending.heartbeatMicros = location.commitMicros();
+                mapped.oldestOpenXid().ifPresent(xid -> cursor.recordOldestOpenXid(location, xid));
             }
         }
     }
 
-    private boolean isNew(Captured captured) {
-        LogPoint at = captured.at();
-        return captured.what() == What.HEARTBEAT
-                ? cursor.takeHeartbeat(at.commitLsn(), at.txId(), at.lsn())
-                : cursor.takeRow(at.commitLsn(), at.txId(), at.lsn());
+    private boolean advanceCursor(MappedChange mapped) {
+        WalLocation location = mapped.location();
+        return mapped.type() == ChangeType.HEARTBEAT
+                ? cursor.advanceToHeartbeat(location.commitLsn(), location.txId(), location.lsn())
+                : cursor.advanceToRow(location.commitLsn(), location.txId(), location.lsn());
     }
 
-    private void send(Captured captured, RawRecord record) {
-        if (open.rows == 0) {
-            watcher.reached(Step.BEFORE_SEND, 1);
+    private void send(MappedChange mapped, CapturedRecord record) {
+        if (pending.rows == 0) {
+            listener.onStep(PublishStep.BEFORE_SEND, 1);
         }
-        commands.add(captured, record);
+        commandSorter.add(mapped, record);
     }
 
-    private void write(int rows, Position after) {
-        producer.send(after);
-        watcher.reached(Step.BEFORE_COMMIT, rows);
+    private void commitWithPosition(int rows, WalPosition position) {
+        producer.send(position);
+        listener.onStep(PublishStep.BEFORE_COMMIT, rows);
         producer.commit();
-        watcher.reached(Step.AFTER_COMMIT, rows);
+        listener.onStep(PublishStep.AFTER_COMMIT, rows);
         // Only after the commit: Debezium may confirm this position to the slot immediately.
-        committed = after;
-        watcher.reached(Step.BEFORE_FLUSH, rows);
+        committed = position;
+        listener.onStep(PublishStep.BEFORE_FLUSH, rows);
     }
 
     private void commit() {
-        commands.flush();
-        Open done = open;
-        if (!done.commits.isEmpty()) {
-            cursor.committedAt(done.commits.get(done.commits.size() - 1).commitMicros() / 1_000);
+        commandSorter.flush();
+        PendingBatch finished = pending;
+        if (!finished.commits.isEmpty()) {
+            cursor.recordCommitTime(
+                    finished.commits.get(finished.commits.size() - 1).commitMicros() / 1_000);
         }
-        Position after = cursor.position();
-        if (done.rows > 0 || !after.equals(committed)) {
-            write(done.rows, after);
+        WalPosition position = cursor.position();
+        if (finished.rows > 0 || !position.equals(committed)) {
+            commitWithPosition(finished.rows, position);
         }
-        open = new Open(cursor.isSearching());
-        if (done.searching && !cursor.isSearching()) {
-            LOG.info("Resumed: slot={} position={} skipped={}", after.slot(), after.text(), done.skipped);
+        pending = new PendingBatch(cursor.isResuming());
+        if (finished.resuming && !cursor.isResuming()) {
+            LOG.info("Resumed: slot={} position={} skipped={}", position.slot(), position.toJson(), finished.skipped);
         }
-        done.cut.forEach(this::tellOfCut);
-        Duration took = Duration.ofNanos(nanoTime.getAsLong() - done.began);
-        Batch result = new Batch(done.rows, done.skipped, done.cut.size(), took, done.commits);
-        progress.committed(result, after.commitLsn(), done.heartbeatMicros);
-        report.accept(result);
+        finished.oversized.forEach(this::logOversized);
+        Duration duration = Duration.ofNanos(nanoTime.getAsLong() - finished.startNanos);
+        BatchStats result =
+                new BatchStats(finished.rows, finished.skipped, finished.oversized.size(), duration, finished.commits);
+        progress.onCommit(result, position.commitLsn(), finished.heartbeatMicros);
+        onCommit.accept(result);
     }
 
     /** Statistics of the changes processed since the last Kafka commit. */
-    private static final class Open {
+    private static final class PendingBatch {
 
-        final boolean searching;
-        final List<LogPoint> commits = new ArrayList<>();
-        final List<RawRecord> cut = new ArrayList<>();
+        final boolean resuming;
+        final List<WalLocation> commits = new ArrayList<>();
+        final List<CapturedRecord> oversized = new ArrayList<>();
         int rows;
         int skipped;
         long heartbeatMicros;
-        long began;
+        long startNanos;
 
-        Open(boolean searching) {
+        PendingBatch(boolean resuming) {
 
-            this.searching = searching;
+            this.resuming = resuming;
         }
 
-        void take(Captured captured) {
-            captured.record().ifPresent(record -> {
+        void take(MappedChange mapped) {
+            mapped.record().ifPresent(record -> {
                 rows++;
-                if (SizeLimit.isCut(record)) {
-                    cut.add(record);
+                if (RecordSizeLimit.isPayloadOmitted(record)) {
+                    oversized.add(record);
                 }
             });
-            LogPoint at = captured.at();
-            if (commits.isEmpty() || commits.get(commits.size() - 1).txId() != at.txId()) {
-                commits.add(at);
+            WalLocation location = mapped.location();
+            if (commits.isEmpty() || commits.get(commits.size() - 1).txId() != location.txId()) {
+                commits.add(location);
             }
         }
     }
 
     /** Logs every oversized row, because each needs an operator. */
-    private void tellOfCut(RawRecord record) {
+    private void logOversized(CapturedRecord record) {
 
         LOG.warn(
                 "Row is too large for Kafka and was sent without its payload: rowId={} topic={} {}. It becomes a dead "

@@ -1,12 +1,12 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.engine.capture.RawRecord;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.mapping.CapturedRecord;
+import io.tailrace.engine.source.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ public final class RawProducer implements AutoCloseable {
     private static final int COMPRESSION_MARGIN_SHIFT = 7;
 
     /** A stop must not wait for a broker that is down. */
-    private static final Duration ABORT_PATIENCE = Duration.ofMillis(500);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
     private final KafkaProducer<byte[], byte[]> producer;
     private final int partitions;
@@ -51,7 +51,7 @@ public final class RawProducer implements AutoCloseable {
         int batchBytes = Integer.parseInt(settings.getOrDefault(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024)
                 .toString()
                 .strip());
-        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, largestRecord(kafka, maxMessageBytes)));
+        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, maxRecordBytes(kafka, maxMessageBytes)));
         settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
         // Fills batches without adding latency, because a commit flushes immediately.
         settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);
@@ -60,11 +60,11 @@ public final class RawProducer implements AutoCloseable {
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
-        this.producer = Clients.producer(settings);
+        this.producer = KafkaClients.producer(settings);
     }
 
     /** The largest record size that is safe to send. A record that the broker rejects would be retried forever. */
-    public static int largestRecord(KafkaConfig kafka, int maxMessageBytes) {
+    public static int maxRecordBytes(KafkaConfig kafka, int maxMessageBytes) {
         String compression = kafka.properties().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         return compression.equals("none")
                 ? maxMessageBytes
@@ -72,20 +72,20 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /** Fences the previous producer and commits or aborts its open transaction. */
-    public void begin() {
+    public void initTransactions() {
         producer.initTransactions();
     }
 
     /** Sends a record, starting a transaction if needed. A failure is reported by the commit at the latest. */
-    public void send(RawRecord record) {
-        open();
+    public void send(CapturedRecord record) {
+        ensureTransaction();
         Bytes value = record.value();
         producer.send(new ProducerRecord<>(
                 record.topic(),
                 partition(record.key().array()),
                 record.key().array(),
                 value == null ? null : value.array(),
-                KafkaHeaders.to(record.headers())));
+                KafkaHeaders.toKafka(record.headers())));
     }
 
     /**
@@ -97,9 +97,9 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /** Sends a position, starting a transaction if needed. */
-    void send(Position position) {
-        open();
-        producer.send(positions.record(position));
+    void send(WalPosition position) {
+        ensureTransaction();
+        producer.send(positions.toRecord(position));
     }
 
     /** Commits the transaction. Any failure ends the run. */
@@ -109,26 +109,26 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /** Writes a position and commits the transaction. Any failure ends the run. */
-    public void commit(Position position) {
+    public void commit(WalPosition position) {
         send(position);
         commit();
     }
 
     /** Commits recovered records without a position. An interrupted recovery finds them by reading the topics. */
-    public void commit(List<RawRecord> records) {
-        open();
+    public void commit(List<CapturedRecord> records) {
+        ensureTransaction();
         records.forEach(this::send);
         commit();
     }
 
     /** Commits the position set by a recovery, together with its audit record. */
-    public void commit(Position position, ProducerRecord<byte[], byte[]> note) {
-        open();
-        producer.send(note);
+    public void commit(WalPosition position, ProducerRecord<byte[], byte[]> auditRecord) {
+        ensureTransaction();
+        producer.send(auditRecord);
         commit(position);
     }
 
-    private void open() {
+    private void ensureTransaction() {
         if (!open) {
             producer.beginTransaction();
             open = true;
@@ -141,6 +141,6 @@ public final class RawProducer implements AutoCloseable {
      */
     @Override
     public void close() {
-        producer.close(ABORT_PATIENCE);
+        producer.close(CLOSE_TIMEOUT);
     }
 }

@@ -1,8 +1,8 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.engine.log.LogPoint;
 import io.tailrace.engine.source.Lsn;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.WalLocation;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -38,29 +38,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResumeCursor {
 
-    private Position position;
-    private boolean searching;
+    private WalPosition position;
+    private boolean resuming;
     private long txId;
     private long lsn;
     private int index;
 
     /** The heartbeat whose older transactions have not all ended yet. */
-    private @Nullable LogPoint awaited;
+    private @Nullable WalLocation pendingHeartbeat;
 
-    public ResumeCursor(Position position) {
+    public ResumeCursor(WalPosition position) {
         this.position = Objects.requireNonNull(position);
-        this.searching = position.txId() != Position.NO_TRANSACTION;
-        this.txId = Position.NO_TRANSACTION;
+        this.resuming = position.txId() != WalPosition.NO_TRANSACTION;
+        this.txId = WalPosition.NO_TRANSACTION;
     }
 
     /** The position after the last change passed to this cursor. */
-    public Position position() {
+    public WalPosition position() {
         return position;
     }
 
     /** Whether rows may still be skipped. */
-    public boolean isSearching() {
-        return searching;
+    public boolean isResuming() {
+        return resuming;
     }
 
     /**
@@ -68,29 +68,29 @@ public final class ResumeCursor {
      *
      * @return true if it is new, false if it is already in Kafka
      */
-    public boolean takeRow(long commitBefore, long rowTxId, long rowLsn) {
-        return take(commitBefore, rowTxId, rowLsn, false);
+    public boolean advanceToRow(long previousCommitLsn, long rowTxId, long rowLsn) {
+        return advance(previousCommitLsn, rowTxId, rowLsn, false);
     }
 
-    /** Like {@link #takeRow} for a heartbeat, which a failover may lose without harm. */
-    public boolean takeHeartbeat(long commitBefore, long itsTxId, long itsLsn) {
-        return take(commitBefore, itsTxId, itsLsn, true);
+    /** Like {@link #advanceToRow} for a heartbeat, which a failover may lose without harm. */
+    public boolean advanceToHeartbeat(long previousCommitLsn, long heartbeatTxId, long heartbeatLsn) {
+        return advance(previousCommitLsn, heartbeatTxId, heartbeatLsn, true);
     }
 
-    private boolean take(long commitBefore, long rowTxId, long rowLsn, boolean heartbeat) {
+    private boolean advance(long previousCommitLsn, long rowTxId, long rowLsn, boolean heartbeat) {
         index = rowTxId == txId && rowLsn == lsn ? index + 1 : 0;
         txId = rowTxId;
         lsn = rowLsn;
-        Position.Row row = new Position.Row(txId, lsn, index);
-        if ((searching && position.row().covers(row))
-                || position.past().beforeFailover().covers(row)) {
+        WalPosition.RowLocation row = new WalPosition.RowLocation(txId, lsn, index);
+        if ((resuming && position.row().covers(row))
+                || position.history().beforeFailover().covers(row)) {
             return false;
         }
-        searching = false;
+        resuming = false;
         // A heartbeat that follows a row in the same transaction counts as a row.
         position = heartbeat && txId != position.txId()
-                ? position.atHeartbeat(commitBefore, txId, lsn, index)
-                : position.atRow(commitBefore, txId, lsn, index);
+                ? position.atHeartbeat(previousCommitLsn, txId, lsn, index)
+                : position.atRow(previousCommitLsn, txId, lsn, index);
         return true;
     }
 
@@ -98,30 +98,30 @@ public final class ResumeCursor {
      * Advances to a commit marker. Markers are ignored while rows may still be skipped, because they can arrive within
      * the resent transaction. A new row or message ends that phase, at the latest the next heartbeat.
      */
-    public void takeCommit(long commitLsn) {
-        if (!searching && Lsn.compare(commitLsn, position.commitLsn()) > 0) {
-            txId = Position.NO_TRANSACTION;
+    public void advanceToCommit(long commitLsn) {
+        if (!resuming && Lsn.compare(commitLsn, position.commitLsn()) > 0) {
+            txId = WalPosition.NO_TRANSACTION;
             position = position.atCommit(commitLsn);
         }
     }
 
     /** Records the commit time of the last transaction. */
-    void committedAt(long commitMs) {
-        position = position.readUpTo(commitMs);
+    void recordCommitTime(long commitMs) {
+        position = position.withReadUpTo(commitMs);
     }
 
     /**
      * Records the oldest transaction that was open when a heartbeat was written. If it is newer than an earlier
      * heartbeat, every transaction that wrote before that heartbeat has ended and has been read.
      */
-    void takeOldestOpen(LogPoint heartbeat, long oldestXid) {
-        if (awaited != null) {
+    void recordOldestOpenXid(WalLocation heartbeat, long oldestXid) {
+        if (pendingHeartbeat != null) {
             // The cast compares ids across a wraparound.
-            if ((int) (oldestXid - awaited.txId()) <= 0) {
+            if ((int) (oldestXid - pendingHeartbeat.txId()) <= 0) {
                 return;
             }
-            position = position.openSince(awaited.commitMicros() / 1_000);
+            position = position.withOpenSince(pendingHeartbeat.commitMicros() / 1_000);
         }
-        awaited = heartbeat;
+        pendingHeartbeat = heartbeat;
     }
 }

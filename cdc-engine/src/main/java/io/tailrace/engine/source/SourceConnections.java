@@ -1,7 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,27 +30,28 @@ public final class SourceConnections {
     private volatile boolean aborted;
 
     public SourceConnections(SourceConfig source) {
-        this.sessions = Sessions.of(source, Purpose.ENGINE);
+        this.sessions = Sessions.of(source, SessionPurpose.ENGINE);
     }
 
     /** Opens a connection in autocommit mode. */
-    Connection sql(String applicationName) throws SQLException {
-        return open(sessions.named(applicationName));
+    Connection openSql(String applicationName) throws SQLException {
+        return openTracked(sessions.named(applicationName));
     }
 
     /** Opens a connection for long statements. Only TCP keep-alive detects a dead server. */
-    Connection patient(String applicationName) throws SQLException {
+    Connection openWithoutTimeout(String applicationName) throws SQLException {
         return sessions.named(applicationName).socketTimeout(Duration.ZERO).open();
     }
 
     /** Opens a connection for replication commands, which support neither parameters nor the extended protocol. */
-    Connection replication(String applicationName) throws SQLException {
-        return open(sessions.named(applicationName).replication());
+    Connection openReplication(String applicationName) throws SQLException {
+        return openTracked(sessions.named(applicationName).replication());
     }
 
     /** Opens a replication connection for creating a slot, which waits for open transactions. */
-    Connection patientReplication(String applicationName) throws SQLException {
-        return open(sessions.named(applicationName).socketTimeout(Duration.ZERO).replication());
+    Connection openReplicationWithoutTimeout(String applicationName) throws SQLException {
+        return openTracked(
+                sessions.named(applicationName).socketTimeout(Duration.ZERO).replication());
     }
 
     /** Aborts the tracked connections and refuses new ones. */
@@ -61,15 +62,15 @@ public final class SourceConnections {
     }
 
     /** Exempts a connection from {@link #abort}, because a graceful stop still needs it. */
-    void keep(Connection connection) {
+    void exemptFromAbort(Connection connection) {
         open.remove(connection);
     }
 
-    private Connection open(Sessions wanted) throws SQLException {
+    private Connection openTracked(Sessions factory) throws SQLException {
         if (aborted) {
-            throw closing();
+            throw closingError();
         }
-        Connection connection = wanted.open();
+        Connection connection = factory.open();
         for (Connection old : open) {
             if (old.isClosed()) {
                 open.remove(old);
@@ -79,12 +80,12 @@ public final class SourceConnections {
         // Checked again, because a concurrent abort may have missed this connection.
         if (aborted) {
             abort(connection);
-            throw closing();
+            throw closingError();
         }
         return connection;
     }
 
-    private static SQLException closing() {
+    private static SQLException closingError() {
         return new SQLException("the engine is closing", CONNECTION_FAILED);
     }
 

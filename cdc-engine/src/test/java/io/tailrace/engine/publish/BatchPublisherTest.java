@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
-import io.tailrace.engine.capture.CaptureSettings;
-import io.tailrace.engine.capture.ChangeMapper;
-import io.tailrace.engine.capture.SizeLimit;
-import io.tailrace.engine.log.Change;
-import io.tailrace.engine.log.Columns;
-import io.tailrace.engine.log.LogPoint;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.mapping.CaptureSettings;
+import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.mapping.RecordSizeLimit;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.ColumnLayout;
+import io.tailrace.engine.wal.WalChange;
+import io.tailrace.engine.wal.WalLocation;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Clock;
@@ -42,85 +42,85 @@ class BatchPublisherTest {
 
     private static final Duration OLD = Duration.ofMillis(1001);
 
-    private static final Duration YOUNG = Duration.ofMillis(999);
+    private static final Duration RECENT = Duration.ofMillis(999);
 
-    private static final int FLOOD = 64;
+    private static final int LARGE_BATCH = 64;
 
     @Test
     void extendsTransactionDuringBacklogAndCommitsWhenIdle(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
             for (int i = 0; i < 3; i++) {
-                assertThat(publishing.take(FLOOD, OLD)).isFalse();
+                assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
             }
-            var sent = stack.reader().uncommitted().awaitCount(3 * FLOOD, Duration.ofSeconds(30), publishing.topic);
-            assertThat(sent).hasSize(3 * FLOOD);
-            assertThat(publishing.committedEnd()).isZero();
-            assertThat(publishing.transactions).isEmpty();
+            var sent = stack.reader().uncommitted().awaitCount(3 * LARGE_BATCH, Duration.ofSeconds(30), fixture.topic);
+            assertThat(sent).hasSize(3 * LARGE_BATCH);
+            assertThat(fixture.lastStableOffset()).isZero();
+            assertThat(fixture.transactions).isEmpty();
 
-            assertThat(publishing.take(0, OLD)).isTrue();
+            assertThat(fixture.publish(0, OLD)).isTrue();
 
-            assertThat(publishing.transactions).containsExactly(3 * FLOOD);
-            assertThat(stack.reader().read(publishing.topic)).hasSize(3 * FLOOD);
-            assertThat(publishing.positions.last())
-                    .contains(publishing.cursor.position().dated(0));
+            assertThat(fixture.transactions).containsExactly(3 * LARGE_BATCH);
+            assertThat(stack.reader().read(fixture.topic)).hasSize(3 * LARGE_BATCH);
+            assertThat(fixture.positions.readLast())
+                    .contains(fixture.cursor.position().withDefaultTimes(0));
         }
     }
 
     @Test
     void smallBatchCommitsBacklogTransaction(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
-            assertThat(publishing.take(FLOOD, OLD)).isFalse();
-            assertThat(publishing.take(FLOOD - 1, OLD)).isTrue();
-            assertThat(publishing.transactions).containsExactly(2 * FLOOD - 1);
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
+            assertThat(fixture.publish(LARGE_BATCH - 1, OLD)).isTrue();
+            assertThat(fixture.transactions).containsExactly(2 * LARGE_BATCH - 1);
         }
     }
 
     @Test
     void commitsAtTimeLimitDespiteBacklog(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
             for (int round = 0; round < 2; round++) {
-                assertThat(publishing.take(FLOOD, OLD)).isFalse();
-                publishing.passes(Duration.ofMillis(499));
-                assertThat(publishing.take(FLOOD, OLD)).isFalse();
-                publishing.passes(Duration.ofMillis(1));
-                assertThat(publishing.take(FLOOD, OLD)).isTrue();
+                assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
+                fixture.advanceTime(Duration.ofMillis(499));
+                assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
+                fixture.advanceTime(Duration.ofMillis(1));
+                assertThat(fixture.publish(LARGE_BATCH, OLD)).isTrue();
             }
-            assertThat(publishing.transactions).containsExactly(3 * FLOOD, 3 * FLOOD);
+            assertThat(fixture.transactions).containsExactly(3 * LARGE_BATCH, 3 * LARGE_BATCH);
         }
     }
 
     @Test
     void commitsEachBatchWithoutBacklog(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
-            assertThat(publishing.take(FLOOD, YOUNG)).isTrue();
-            assertThat(publishing.take(1, OLD)).isTrue();
-            assertThat(publishing.transactions).containsExactly(FLOOD, 1);
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            assertThat(fixture.publish(LARGE_BATCH, RECENT)).isTrue();
+            assertThat(fixture.publish(1, OLD)).isTrue();
+            assertThat(fixture.transactions).containsExactly(LARGE_BATCH, 1);
         }
     }
 
     @Test
     void neitherPublishesNorConfirmsAfterStop(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
-            assertThat(publishing.take(FLOOD, OLD)).isFalse();
-            assertThat(publishing.publisher.stop(Duration.ofSeconds(1))).isTrue();
-            assertThat(publishing.take(0, OLD)).isFalse();
-            publishing.close();
-            assertThat(publishing.transactions).isEmpty();
-            assertThat(stack.reader().read(publishing.topic)).isEmpty();
-            assertThat(publishing.positions.last()).isEmpty();
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
+            assertThat(fixture.publisher.stop(Duration.ofSeconds(1))).isTrue();
+            assertThat(fixture.publish(0, OLD)).isFalse();
+            fixture.close();
+            assertThat(fixture.transactions).isEmpty();
+            assertThat(stack.reader().read(fixture.topic)).isEmpty();
+            assertThat(fixture.positions.readLast()).isEmpty();
         }
     }
 
     /** The cursor may be ahead of the records that were sent. */
     @Test
     void neitherPublishesNorConfirmsAfterError(Stack stack) throws Exception {
-        try (Publishing publishing = new Publishing(stack)) {
-            assertThat(publishing.take(FLOOD, OLD)).isFalse();
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
             Object[] unreadable = {new Unreadable(), "some.event", "key"};
-            Change change = Change.row(new LogPoint(900, 900, 908, 0), Publishing.COLUMNS, unreadable);
-            assertThatThrownBy(() -> publishing.publisher.take(List.of(change))).isInstanceOf(OutOfMemoryError.class);
-            assertThat(publishing.take(0, OLD)).isFalse();
-            assertThat(publishing.transactions).isEmpty();
+            WalChange change = WalChange.row(new WalLocation(900, 900, 908, 0), PublisherFixture.COLUMNS, unreadable);
+            assertThatThrownBy(() -> fixture.publisher.accept(List.of(change))).isInstanceOf(OutOfMemoryError.class);
+            assertThat(fixture.publish(0, OLD)).isFalse();
+            assertThat(fixture.transactions).isEmpty();
         }
     }
 
@@ -133,14 +133,14 @@ class BatchPublisherTest {
     }
 
     /** A publisher with its own topics and a manual clock. */
-    private static final class Publishing implements AutoCloseable {
+    private static final class PublisherFixture implements AutoCloseable {
 
-        private static final Columns COLUMNS = Columns.named(List.of("id", "event_name", "ordering_key"));
+        private static final ColumnLayout COLUMNS = ColumnLayout.named(List.of("id", "event_name", "ordering_key"));
 
         private final Stack stack;
         private final AtomicLong nanos = new AtomicLong(1);
         private final List<Integer> transactions = new ArrayList<>();
-        private final ResumeCursor cursor = new ResumeCursor(Position.seed("system", 1, "slot", 800));
+        private final ResumeCursor cursor = new ResumeCursor(WalPosition.initial("system", 1, "slot", 800));
 
         private final String topic;
         private final PositionTopic positions;
@@ -148,14 +148,14 @@ class BatchPublisherTest {
         private final BatchPublisher publisher;
         private long lsn = 800;
 
-        Publishing(Stack stack) {
+        PublisherFixture(Stack stack) {
             this.stack = stack;
             this.topic = stack.createTopic("raw", 1);
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
             this.positions = new PositionTopic(
                     kafka, stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact")), "slot");
             this.producer = new RawProducer(kafka, stack.namespace() + ".publisher", 1 << 20, 1, positions);
-            producer.begin();
+            producer.initTransactions();
             this.publisher = new BatchPublisher(
                     new ChangeMapper(new CaptureSettings(
                             "source",
@@ -164,35 +164,35 @@ class BatchPublisherTest {
                             TableNames.DEFAULT,
                             OutboxMode.TABLE,
                             "slot",
-                            Position.FIRST_EPOCH,
-                            new SizeLimit(1 << 20))),
+                            WalPosition.FIRST_EPOCH,
+                            new RecordSizeLimit(1 << 20))),
                     cursor,
                     producer,
-                    new Progress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
+                    new CaptureProgress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
                     batch -> {},
-                    this::reached,
+                    this::onStep,
                     nanos::get);
         }
 
         /** Passes the publisher the rows of one transaction with the given age. */
-        boolean take(int rows, Duration age) throws InterruptedException {
+        boolean publish(int rows, Duration age) throws InterruptedException {
             long commitBefore = lsn;
             long micros = ChronoUnit.MICROS.between(Instant.EPOCH, NOW.minus(age));
-            List<Change> changes = new ArrayList<>();
+            List<WalChange> changes = new ArrayList<>();
             for (int i = 0; i < rows; i++) {
                 lsn += 8;
                 Object[] values = {UUID.randomUUID().toString(), "some.event", "key"};
-                changes.add(Change.row(new LogPoint(commitBefore, commitBefore, lsn, micros), COLUMNS, values));
+                changes.add(WalChange.row(new WalLocation(commitBefore, commitBefore, lsn, micros), COLUMNS, values));
             }
-            return publisher.take(changes);
+            return publisher.accept(changes);
         }
 
-        void passes(Duration time) {
+        void advanceTime(Duration time) {
             nanos.addAndGet(time.toNanos());
         }
 
         /** The end offset for read-committed consumers. */
-        long committedEnd() throws Exception {
+        long lastStableOffset() throws Exception {
             TopicPartition partition = new TopicPartition(topic, 0);
             try (Admin admin = stack.admin()) {
                 return admin.listOffsets(
@@ -204,8 +204,8 @@ class BatchPublisherTest {
             }
         }
 
-        private void reached(BatchWatcher.Step step, int records) {
-            if (step == BatchWatcher.Step.AFTER_COMMIT) {
+        private void onStep(BatchListener.PublishStep step, int records) {
+            if (step == BatchListener.PublishStep.AFTER_COMMIT) {
                 transactions.add(records);
             }
         }

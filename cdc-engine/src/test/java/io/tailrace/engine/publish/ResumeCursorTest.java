@@ -2,8 +2,8 @@ package io.tailrace.engine.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.engine.log.LogPoint;
-import io.tailrace.engine.source.Position;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.wal.WalLocation;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,88 +16,87 @@ import org.junit.jupiter.api.Test;
 
 class ResumeCursorTest {
 
-    private static final Position SEED = Position.seed("system", 1, "slot", 800);
+    private static final WalPosition START = WalPosition.initial("system", 1, "slot", 800);
 
     @Test
     void skipsNothingWhenResumingAtCommit() {
-        ResumeCursor cursor = new ResumeCursor(SEED);
-        assertThat(cursor.takeRow(800, 7, 808)).isTrue();
-        assertThat(cursor.position()).isEqualTo(SEED.atRow(800, 7, 808, 0));
+        ResumeCursor cursor = new ResumeCursor(START);
+        assertThat(cursor.advanceToRow(800, 7, 808)).isTrue();
+        assertThat(cursor.position()).isEqualTo(START.atRow(800, 7, 808, 0));
     }
 
     @Test
     void distinguishesRowsWithSameLsnByIndex() {
-        ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 816, 1));
-        assertThat(cursor.takeRow(800, 7, 808)).isFalse();
-        assertThat(cursor.takeRow(800, 7, 816)).isFalse();
-        assertThat(cursor.takeRow(800, 7, 816)).isFalse();
-        assertThat(cursor.takeRow(800, 7, 816)).isTrue();
-        assertThat(cursor.position()).isEqualTo(SEED.atRow(800, 7, 816, 2));
+        ResumeCursor cursor = new ResumeCursor(START.atRow(800, 7, 816, 1));
+        assertThat(cursor.advanceToRow(800, 7, 808)).isFalse();
+        assertThat(cursor.advanceToRow(800, 7, 816)).isFalse();
+        assertThat(cursor.advanceToRow(800, 7, 816)).isFalse();
+        assertThat(cursor.advanceToRow(800, 7, 816)).isTrue();
+        assertThat(cursor.position()).isEqualTo(START.atRow(800, 7, 816, 2));
     }
 
     @Test
     void acceptsRowOfOtherTransactionWithLowerLsn() {
-        ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 900, 0));
-        assertThat(cursor.takeRow(800, 7, 900)).isFalse();
-        assertThat(cursor.takeRow(960, 8, 808)).isTrue();
-        assertThat(cursor.isSearching()).isFalse();
+        ResumeCursor cursor = new ResumeCursor(START.atRow(800, 7, 900, 0));
+        assertThat(cursor.advanceToRow(800, 7, 900)).isFalse();
+        assertThat(cursor.advanceToRow(960, 8, 808)).isTrue();
+        assertThat(cursor.isResuming()).isFalse();
     }
 
     @Test
     void skipsPreparedTransactionRecommittedAfterFailover() {
-        ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 816, 0).onTimeline(2));
-        assertThat(cursor.takeRow(800, 8, 900)).isTrue();
+        ResumeCursor cursor = new ResumeCursor(START.atRow(800, 7, 816, 0).onTimeline(2));
+        assertThat(cursor.advanceToRow(800, 8, 900)).isTrue();
 
         ResumeCursor restarted =
-                new ResumeCursor(Position.parse(cursor.position().text()).onTimeline(2));
-        assertThat(restarted.takeRow(800, 8, 900)).isFalse();
-        assertThat(restarted.takeRow(960, 7, 808)).isFalse();
-        assertThat(restarted.takeRow(960, 7, 816)).isFalse();
-        assertThat(restarted.takeRow(960, 7, 816)).isTrue();
+                new ResumeCursor(WalPosition.parse(cursor.position().toJson()).onTimeline(2));
+        assertThat(restarted.advanceToRow(800, 8, 900)).isFalse();
+        assertThat(restarted.advanceToRow(960, 7, 808)).isFalse();
+        assertThat(restarted.advanceToRow(960, 7, 816)).isFalse();
+        assertThat(restarted.advanceToRow(960, 7, 816)).isTrue();
     }
 
     @Test
     void tracksOldestOpenTransactionAcrossXidWraparound() {
-        ResumeCursor cursor = new ResumeCursor(SEED.openSince(1));
+        ResumeCursor cursor = new ResumeCursor(START.withOpenSince(1));
         long wrap = 1L << 32;
-        cursor.takeOldestOpen(new LogPoint(0, wrap - 1, 0, 2_000), wrap - 5);
-        cursor.takeOldestOpen(new LogPoint(0, 10, 0, 3_000), wrap - 5);
-        assertThat(cursor.position().past().openSinceMs()).isEqualTo(1);
+        cursor.recordOldestOpenXid(new WalLocation(0, wrap - 1, 0, 2_000), wrap - 5);
+        cursor.recordOldestOpenXid(new WalLocation(0, 10, 0, 3_000), wrap - 5);
+        assertThat(cursor.position().history().openSinceMs()).isEqualTo(1);
 
-        cursor.takeOldestOpen(new LogPoint(0, 20, 0, 4_000), wrap + 5);
-        assertThat(cursor.position().past().openSinceMs()).isEqualTo(2);
+        cursor.recordOldestOpenXid(new WalLocation(0, 20, 0, 4_000), wrap + 5);
+        assertThat(cursor.position().history().openSinceMs()).isEqualTo(2);
     }
 
     @Test
     void ignoresCommitMarkersWhileResuming() {
-        ResumeCursor cursor = new ResumeCursor(SEED.atRow(800, 7, 900, 0));
-        cursor.takeCommit(800);
-        cursor.takeCommit(856);
-        assertThat(cursor.takeRow(856, 7, 900)).isFalse();
-        assertThat(cursor.position()).isEqualTo(SEED.atRow(800, 7, 900, 0));
+        ResumeCursor cursor = new ResumeCursor(START.atRow(800, 7, 900, 0));
+        cursor.advanceToCommit(800);
+        cursor.advanceToCommit(856);
+        assertThat(cursor.advanceToRow(856, 7, 900)).isFalse();
+        assertThat(cursor.position()).isEqualTo(START.atRow(800, 7, 900, 0));
     }
 
     @Test
     void advancesOnlyToNewerCommit() {
-        ResumeCursor cursor = new ResumeCursor(SEED);
-        cursor.takeRow(800, 7, 808);
-        cursor.takeCommit(800);
-        assertThat(cursor.position()).isEqualTo(SEED.atRow(800, 7, 808, 0));
-        cursor.takeCommit(840);
-        assertThat(cursor.position()).isEqualTo(SEED.atCommit(840));
+        ResumeCursor cursor = new ResumeCursor(START);
+        cursor.advanceToRow(800, 7, 808);
+        cursor.advanceToCommit(800);
+        assertThat(cursor.position()).isEqualTo(START.atRow(800, 7, 808, 0));
+        cursor.advanceToCommit(840);
+        assertThat(cursor.position()).isEqualTo(START.atCommit(840));
     }
 
     /** Simulates a WAL of concurrent transactions, with repeated crashes between and within batches. */
     @Property(tries = 2000)
-    void everyRowIsTakenOnceThroughAnyNumberOfCrashes(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 12) int transactions) {
+    void publishesEveryRowOnceDespiteCrashes(@ForAll long seed, @ForAll @IntRange(min = 1, max = 12) int transactions) {
         Random random = new Random(seed);
-        List<Transaction> log = log(random, transactions);
+        List<Transaction> log = generateWal(random, transactions);
         List<String> published = new ArrayList<>();
-        Position committed = SEED;
-        for (int life = 0; life < 60; life++) {
-            boolean survives = life == 59;
-            committed = live(log, committed, published, random, survives);
+        WalPosition committed = START;
+        for (int run = 0; run < 60; run++) {
+            boolean survives = run == 59;
+            committed = simulateRun(log, committed, published, random, survives);
         }
         List<String> expected = new ArrayList<>();
         log.forEach(transaction -> expected.addAll(transaction.rows()));
@@ -105,12 +104,12 @@ class ResumeCursorTest {
     }
 
     /** Simulates one run: resumes at the position, publishes whole batches and crashes at random unless it survives. */
-    private static Position live(
-            List<Transaction> log, Position from, List<String> published, Random random, boolean survives) {
+    private static WalPosition simulateRun(
+            List<Transaction> log, WalPosition from, List<String> published, Random random, boolean survives) {
         ResumeCursor cursor = new ResumeCursor(from);
-        int left = survives ? Integer.MAX_VALUE : random.nextInt(12);
+        int rowsUntilCrash = survives ? Integer.MAX_VALUE : random.nextInt(12);
         List<String> batch = new ArrayList<>();
-        Position committed = from;
+        WalPosition committed = from;
         long commitSeen = from.commitLsn();
         for (Transaction transaction : log) {
             if (transaction.commitLsn <= from.commitLsn()) {
@@ -118,9 +117,9 @@ class ResumeCursorTest {
             }
             for (int i = 0; i < transaction.lsns.size(); i++) {
                 if (random.nextInt(5) == 0) {
-                    cursor.takeCommit(commitSeen); // Commit markers may also arrive within a transaction.
+                    cursor.advanceToCommit(commitSeen); // Commit markers may also arrive within a transaction.
                 }
-                if (cursor.takeRow(commitSeen, transaction.txId, transaction.lsns.get(i))) {
+                if (cursor.advanceToRow(commitSeen, transaction.txId, transaction.lsns.get(i))) {
                     batch.add(transaction.row(i));
                 }
                 if (random.nextInt(3) == 0 || survives) {
@@ -128,13 +127,13 @@ class ResumeCursorTest {
                     batch.clear();
                     committed = cursor.position();
                 }
-                if (left-- == 0) {
+                if (rowsUntilCrash-- == 0) {
                     return committed;
                 }
             }
             commitSeen = transaction.commitLsn;
             if (random.nextBoolean()) {
-                cursor.takeCommit(commitSeen);
+                cursor.advanceToCommit(commitSeen);
             }
         }
         published.addAll(batch);
@@ -142,7 +141,7 @@ class ResumeCursorTest {
     }
 
     /** Generates randomly interleaved transactions. One WAL record may hold several rows. */
-    private static List<Transaction> log(Random random, int count) {
+    private static List<Transaction> generateWal(Random random, int count) {
         List<Transaction> open = new ArrayList<>();
         Set<Integer> ids = new LinkedHashSet<>();
         while (ids.size() < count) {

@@ -1,6 +1,6 @@
 package io.tailrace.cli.config;
 
-import io.tailrace.broker.Credentials;
+import io.tailrace.broker.ReloadingCredentials;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reads a configuration file and resolves its environment variable and file placeholders. Throws {@link ConfigRefused}
+ * Reads a configuration file and resolves its environment variable and file placeholders. Throws {@link InvalidConfigException}
  * with all problems found.
  */
 public final class ConfigFile {
@@ -22,38 +22,39 @@ public final class ConfigFile {
     private ConfigFile() {}
 
     public static TailraceConfig read(Path file) {
-        TailraceConfig config = read(file.toString(), text(file));
-        Credentials.allowConfiguredOAuth(config.kafka());
+        TailraceConfig config = read(file.toString(), readText(file));
+        ReloadingCredentials.allowConfiguredOAuth(config.kafka());
         return config;
     }
 
-    public static String text(Path file) {
+    public static String readText(Path file) {
         try {
             return TextFile.read(file);
-        } catch (NoSuchFileException absent) {
-            throw new ConfigRefused(file + ": does not exist");
+        } catch (NoSuchFileException e) {
+            throw new InvalidConfigException(file + ": does not exist");
         } catch (IOException unreadable) {
-            throw new ConfigRefused(file + ": cannot be read: " + TextFile.reason(unreadable));
+            throw new InvalidConfigException(file + ": cannot be read: " + TextFile.describeError(unreadable));
         }
     }
 
     public static TailraceConfig read(String name, String text) {
         YamlTree tree = YamlTree.parse(name, text);
-        return ConfigReader.read(tree.root(), tree.lines(), new ThisMachine()).match(config -> config, problems -> {
-            throw new ConfigRefused(name, problems);
-        });
+        return ConfigReader.read(tree.root(), tree.lines(), new SystemEnvironment())
+                .match(config -> config, problems -> {
+                    throw new InvalidConfigException(name, problems);
+                });
     }
 
-    private static final class ThisMachine implements Surroundings {
+    private static final class SystemEnvironment implements Surroundings {
 
         /** Contents of pipes and terminals, where a second read would return nothing or block forever. */
-        private static final Map<Path, String> READ_ONCE = new ConcurrentHashMap<>();
+        private static final Map<Path, String> STREAM_CONTENTS = new ConcurrentHashMap<>();
 
         @Override
         public Optional<String> variable(String name) {
             String value = System.getenv(name);
             if (value != null && LocaleCharset.isLossy(value)) {
-                throw new ConfigRefused("$" + name + " " + LocaleCharset.ADVICE);
+                throw new InvalidConfigException("$" + name + " " + LocaleCharset.ADVICE);
             }
             return Optional.ofNullable(value);
         }
@@ -61,13 +62,13 @@ public final class ConfigFile {
         @Override
         public String file(String path) throws IOException {
             Path file = Path.of(path);
-            String text = READ_ONCE.get(file);
+            String text = STREAM_CONTENTS.get(file);
             if (text == null) {
                 boolean isStream =
                         Files.readAttributes(file, BasicFileAttributes.class).isOther();
                 text = TextFile.read(file);
                 if (isStream) {
-                    READ_ONCE.put(file, text);
+                    STREAM_CONTENTS.put(file, text);
                 }
             }
             return text;

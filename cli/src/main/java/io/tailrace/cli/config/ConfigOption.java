@@ -1,7 +1,7 @@
 package io.tailrace.cli.config;
 
-import io.tailrace.cli.output.Called;
-import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.cli.output.ProgramName;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.nio.file.Files;
@@ -24,9 +24,9 @@ public class ConfigOption {
     public static final Path DEV_DIRECTORY = Path.of(".tailrace", "dev");
 
     /** Searched in order, relative to the working directory. */
-    static final List<Path> PLACES = List.of(Path.of("tailrace.yml"), DEV_DIRECTORY.resolve("tailrace.yml"));
+    static final List<Path> DEFAULT_PATHS = List.of(Path.of("tailrace.yml"), DEV_DIRECTORY.resolve("tailrace.yml"));
 
-    private static final String VARIABLE = "TAILRACE_CONFIG";
+    private static final String ENVIRONMENT_VARIABLE = "TAILRACE_CONFIG";
 
     @Option(
             names = {"-c", "--config"},
@@ -46,56 +46,56 @@ public class ConfigOption {
     /** Returns the given or default path. The file may not be readable. */
     public final Path file() {
         if (file == null) {
-            file = find();
+            file = findDefault();
         }
         return file;
     }
 
-    private static Path find() {
-        String named = System.getenv(VARIABLE);
-        if (named != null && !named.isEmpty()) {
-            return Path.of(named);
+    private static Path findDefault() {
+        String fromEnvironment = System.getenv(ENVIRONMENT_VARIABLE);
+        if (fromEnvironment != null && !fromEnvironment.isEmpty()) {
+            return Path.of(fromEnvironment);
         }
-        String places = PLACES.stream().map(Path::toString).collect(Collectors.joining(" or "));
-        return PLACES.stream()
+        String defaultPaths = DEFAULT_PATHS.stream().map(Path::toString).collect(Collectors.joining(" or "));
+        return DEFAULT_PATHS.stream()
                 .filter(Files::isRegularFile)
                 .findFirst()
-                .orElseThrow(() -> new ConfigRefused(
+                .orElseThrow(() -> new InvalidConfigException(
                         "no configuration file found: use --config, set $%s, or create %s; `%s dev` creates the last one"
-                                .formatted(VARIABLE, places, Called.name())));
+                                .formatted(ENVIRONMENT_VARIABLE, defaultPaths, ProgramName.get())));
     }
 
-    List<SourceConfig> choose(TailraceConfig all) {
+    List<SourceConfig> selectSources(TailraceConfig all) {
         return all.sources();
     }
 
     /**
      * Reads the configuration, limited to the selected sources.
      *
-     * @throws ConfigRefused with all problems found
+     * @throws InvalidConfigException with all problems found
      */
     public final TailraceConfig read() {
         TailraceConfig all = ConfigFile.read(file());
         hasSeveralSources = all.sources().size() > 1;
-        return all.of(choose(all));
+        return all.of(selectSources(all));
     }
 
     /**
      * Reads the configuration and checks that the given servers respond.
      *
-     * @throws ConfigRefused with all problems found
-     * @throws VerbFailed with the address and configuration keys of each unusable server
+     * @throws InvalidConfigException with all problems found
+     * @throws VerbFailedException with the address and configuration keys of each unusable server
      */
-    public final TailraceConfig readReaching(Server... needed) {
+    public final TailraceConfig readAndProbe(ServerProbe... servers) {
         TailraceConfig config = read();
         List<String> problems = new ArrayList<>();
-        for (Server server : needed) {
-            for (TailraceConfig one : server == Server.POSTGRES ? config.eachSource() : List.of(config)) {
-                problem(server, one).ifPresent(problems::add);
+        for (ServerProbe server : servers) {
+            for (TailraceConfig singleSource : server == ServerProbe.POSTGRES ? config.eachSource() : List.of(config)) {
+                probe(server, singleSource).ifPresent(problems::add);
             }
         }
         if (!problems.isEmpty()) {
-            throw new VerbFailed(String.join(System.lineSeparator(), problems));
+            throw new VerbFailedException(String.join(System.lineSeparator(), problems));
         }
         return config;
     }
@@ -103,19 +103,19 @@ public class ConfigOption {
     /** Parses new content of the file, limited to the selected sources. */
     public final TailraceConfig reread(String text) {
         TailraceConfig all = ConfigFile.read(file().toString(), text);
-        return all.of(choose(all));
+        return all.of(selectSources(all));
     }
 
     /**
      * Returns why a server is unusable, with its address and configuration keys, or empty if it responds. Call {@link
      * #read} first.
      */
-    public final Optional<String> problem(Server server, TailraceConfig config) {
-        return server.ask(config).map(why -> address(server, config) + why);
+    public final Optional<String> probe(ServerProbe server, TailraceConfig config) {
+        return server.probe(config).map(reason -> address(server, config) + reason);
     }
 
-    private String address(Server server, TailraceConfig config) {
-        if (server == Server.KAFKA) {
+    private String address(ServerProbe server, TailraceConfig config) {
+        if (server == ServerProbe.KAFKA) {
             return "Kafka at %s (kafka.bootstrap-servers in %s)"
                     .formatted(config.kafka().bootstrapServers(), file());
         }
@@ -125,7 +125,7 @@ public class ConfigOption {
     }
 
     /** Splits a comma-separated option value, without blank and repeated items. */
-    public static List<String> items(String list) {
+    public static List<String> splitList(String list) {
         return Arrays.stream(list.split(","))
                 .map(String::strip)
                 .filter(item -> !item.isEmpty())

@@ -19,31 +19,31 @@ public final class TextFile {
     private TextFile() {}
 
     /** Thrown when a file is not in a supported Unicode encoding. */
-    static final class NotUnicode extends IOException {
+    static final class InvalidEncodingException extends IOException {
 
         private static final long serialVersionUID = 1L;
 
-        NotUnicode(long line, Charset expected) {
+        InvalidEncodingException(long line, Charset expected) {
             super("line %d: is not valid %s; save the file as UTF-8".formatted(line, expected));
         }
     }
 
     public static String read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
-        Charset charset = charset(HexFormat.of().formatHex(bytes, 0, Math.min(4, bytes.length)));
+        Charset charset = detectCharset(HexFormat.of().formatHex(bytes, 0, Math.min(4, bytes.length)));
         CharBuffer decoded = CharBuffer.allocate(bytes.length);
         boolean failed = charset.newDecoder()
                 .decode(ByteBuffer.wrap(bytes), decoded, true)
                 .isError();
         String text = decoded.flip().toString();
         if (failed) {
-            throw new NotUnicode((text + "?").lines().count(), charset);
+            throw new InvalidEncodingException((text + "?").lines().count(), charset);
         }
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
     /** Detects the encoding from the first four bytes: a byte order mark, or the zeros around an ASCII character. */
-    private static Charset charset(String hex) {
+    private static Charset detectCharset(String hex) {
         if (hex.startsWith("0000")) {
             return Charset.forName("UTF-32BE");
         }
@@ -57,7 +57,7 @@ public final class TextFile {
     }
 
     /** Describes a file error. For the common ones, Java's message contains only the path. */
-    public static String reason(IOException failure) {
+    public static String describeError(IOException failure) {
         if (failure instanceof AccessDeniedException) {
             return "permission denied for user " + System.getProperty("user.name");
         }

@@ -56,14 +56,14 @@ final class YamlAdvice {
                 : error.getProblemMark();
         int line = mark == null ? 1 : mark.getLine() + 1;
         List<String> lines = text.lines().toList();
-        for (int at = Math.max(1, line - 1); at <= Math.min(line, lines.size()); at++) {
-            Optional<String> pasted = ofUnquoted(lines.get(at - 1));
+        for (int lineNumber = Math.max(1, line - 1); lineNumber <= Math.min(line, lines.size()); lineNumber++) {
+            Optional<String> pasted = checkPastedCharacters(lines.get(lineNumber - 1));
             if (pasted.isPresent()) {
-                return new Problem("", OptionalInt.of(at), pasted.get());
+                return new Problem("", OptionalInt.of(lineNumber), pasted.get());
             }
         }
         String advice = BY_MESSAGE.stream()
-                .filter(known -> message.contains(known.getKey()))
+                .filter(entry -> message.contains(entry.getKey()))
                 .map(Map.Entry::getValue)
                 .findFirst()
                 .orElse("does not continue the lines above; indent the keys of one section equally, or " + QUOTE);
@@ -71,7 +71,7 @@ final class YamlAdvice {
     }
 
     /** Diagnoses a parser error that has no position. */
-    static Problem ofText(String text) {
+    static Problem diagnoseText(String text) {
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             OptionalInt control = lines.get(i)
@@ -89,7 +89,7 @@ final class YamlAdvice {
     }
 
     /** Detects invisible characters and typographic quotes that were pasted into a key or an unquoted value. */
-    static Optional<String> ofUnquoted(String text) {
+    static Optional<String> checkPastedCharacters(String text) {
         Matcher invisible = MISPLACED.matcher(text);
         if (invisible.find()) {
             int character = text.codePointBefore(invisible.end());

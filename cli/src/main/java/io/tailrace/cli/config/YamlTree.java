@@ -31,48 +31,48 @@ import org.yaml.snakeyaml.nodes.Tag;
 public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
 
     /** Aliases of aliases can expand a small file beyond any heap. */
-    private static final int MOST_NODES = 200_000;
+    private static final int MAX_NODES = 200_000;
 
-    private static final Set<Tag> TAGS =
+    private static final Set<Tag> SUPPORTED_TAGS =
             Set.of(Tag.MAP, Tag.SEQ, Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.TIMESTAMP, Tag.MERGE);
 
-    /** @throws ConfigRefused with the first syntax error, or else with all problems of the document's structure */
+    /** @throws InvalidConfigException with the first syntax error, or else with all problems of the document's structure */
     public static YamlTree parse(String name, String text) {
-        List<Node> documents = documents(name, text);
+        List<Node> documents = parseDocuments(name, text);
         if (documents.isEmpty()) {
             return new YamlTree(Map.of(), Map.of());
         }
         if (!(documents.get(0) instanceof MappingNode top)) {
-            throw new ConfigRefused(name + ": must contain one key per line, such as 'namespace: shop'");
+            throw new InvalidConfigException(name + ": must contain one key per line, such as 'namespace: shop'");
         }
-        Walk walk = new Walk(name);
-        Map<String, @Nullable Object> root = walk.mapping("", top);
+        TreeBuilder builder = new TreeBuilder(name);
+        Map<String, @Nullable Object> root = builder.mapping("", top);
         root.keySet().removeIf(key -> key.startsWith("x-"));
         if (documents.size() > 1) {
-            walk.report(
+            builder.report(
                     "",
                     documents.get(1),
                     "begins a second YAML document; delete the --- before it, or move it to a file of its own");
         }
-        if (!walk.problems.isEmpty()) {
-            throw new ConfigRefused(name, walk.problems);
+        if (!builder.problems.isEmpty()) {
+            throw new InvalidConfigException(name, builder.problems);
         }
-        return new YamlTree(root, walk.lines);
+        return new YamlTree(root, builder.lines);
     }
 
     /** Parses the text and returns its non-empty documents. */
-    private static List<Node> documents(String name, String text) {
+    private static List<Node> parseDocuments(String name, String text) {
         LoaderOptions options = new LoaderOptions();
-        options.setMaxAliasesForCollections(MOST_NODES);
+        options.setMaxAliasesForCollections(MAX_NODES);
         // Safe, because no object is constructed from a tag. Unknown tags are reported later, with their key.
         options.setTagInspector(tag -> true);
         List<Node> documents = new ArrayList<>();
         try {
             new Yaml(options).composeAll(new StringReader(text)).forEach(documents::add);
-        } catch (MarkedYAMLException syntax) {
-            throw new ConfigRefused(name, List.of(YamlAdvice.of(syntax, text)));
+        } catch (MarkedYAMLException e) {
+            throw new InvalidConfigException(name, List.of(YamlAdvice.of(e, text)));
         } catch (YAMLException other) {
-            throw new ConfigRefused(name, List.of(YamlAdvice.ofText(text)));
+            throw new InvalidConfigException(name, List.of(YamlAdvice.diagnoseText(text)));
         }
         documents.removeIf(document -> document.getTag().equals(Tag.NULL));
         return documents;
@@ -82,22 +82,22 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         return node.getStartMark().getLine() + 1;
     }
 
-    private static final class Walk {
+    private static final class TreeBuilder {
 
         private final String name;
         private final Map<String, Integer> lines = new HashMap<>();
         private final List<Problem> problems = new ArrayList<>();
         private int visited;
 
-        Walk(String name) {
+        TreeBuilder(String name) {
             this.name = name;
         }
 
         Map<String, @Nullable Object> mapping(String path, MappingNode node) {
             Map<String, @Nullable Object> mapping = new LinkedHashMap<>();
             entries(path, node).forEach((key, entry) -> {
-                lines.put(below(path, key), line(entry.getKeyNode()));
-                mapping.put(key, value(below(path, key), entry.getValueNode()));
+                lines.put(childPath(path, key), line(entry.getKeyNode()));
+                mapping.put(key, value(childPath(path, key), entry.getValueNode()));
             });
             return mapping;
         }
@@ -114,14 +114,14 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
                             "has a list or {{…}} as a key; fill in the template, or " + YamlAdvice.QUOTE);
                 } else if (key.getTag().equals(Tag.MERGE)) {
                     merged.addAll(
-                            entry.getValueNode() instanceof SequenceNode several
-                                    ? several.getValue()
+                            entry.getValueNode() instanceof SequenceNode sequence
+                                    ? sequence.getValue()
                                     : List.of(entry.getValueNode()));
-                } else if (isUsable(path, key)) {
+                } else if (validate(path, key)) {
                     NodeTuple first = entries.putIfAbsent(key.getValue(), entry);
                     if (first != null) {
                         report(
-                                below(path, key.getValue()),
+                                childPath(path, key.getValue()),
                                 key,
                                 "is defined twice (line %d); keep one of them".formatted(line(first.getKeyNode())));
                     }
@@ -130,7 +130,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
             for (Node source : merged) {
                 if (!(source instanceof MappingNode section)) {
                     report(path, source, "<< merges sections only; write <<: *name or <<: [*one, *other]");
-                } else if (isUsable(path, section)) {
+                } else if (validate(path, section)) {
                     entries(path, section).forEach(entries::putIfAbsent);
                 }
             }
@@ -138,37 +138,37 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         }
 
         private @Nullable Object value(String path, Node node) {
-            if (!isUsable(path, node) || node.getTag().equals(Tag.NULL)) {
+            if (!validate(path, node) || node.getTag().equals(Tag.NULL)) {
                 return null;
             }
             if (node instanceof SequenceNode elements) {
                 List<@Nullable Object> sequence = new ArrayList<>();
                 for (Node element : elements.getValue()) {
-                    String here = path + "[" + sequence.size() + "]";
-                    lines.put(here, line(element));
-                    sequence.add(value(here, element));
+                    String elementPath = path + "[" + sequence.size() + "]";
+                    lines.put(elementPath, line(element));
+                    sequence.add(value(elementPath, element));
                 }
                 return sequence;
             }
             return node instanceof MappingNode section ? mapping(path, section) : ((ScalarNode) node).getValue();
         }
 
-        private boolean isUsable(String path, Node node) {
-            if (++visited > MOST_NODES) {
-                throw new ConfigRefused(
-                        "%s: expands to more than %d keys and values; use fewer aliases".formatted(name, MOST_NODES));
+        private boolean validate(String path, Node node) {
+            if (++visited > MAX_NODES) {
+                throw new InvalidConfigException(
+                        "%s: expands to more than %d keys and values; use fewer aliases".formatted(name, MAX_NODES));
             }
             int before = problems.size();
             if (node.isTwoStepsConstruction()) {
                 report(path, node, "contains an alias of itself; delete that alias");
-            } else if (!TAGS.contains(node.getTag())) {
+            } else if (!SUPPORTED_TAGS.contains(node.getTag())) {
                 report(
                         path,
                         node,
                         "! begins a tag that is not supported; write ${NAME} or ${file:/path} for a value from elsewhere, or "
                                 + YamlAdvice.QUOTE);
             } else if (node instanceof ScalarNode scalar && scalar.isPlain()) {
-                YamlAdvice.ofUnquoted(scalar.getValue()).ifPresent(advice -> report(path, node, advice));
+                YamlAdvice.checkPastedCharacters(scalar.getValue()).ifPresent(advice -> report(path, node, advice));
                 if (scalar.getAnchor() != null && scalar.getValue().isEmpty()) {
                     report(path, node, "& begins an anchor, and no value follows; " + YamlAdvice.QUOTE);
                 }
@@ -180,7 +180,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
             problems.add(new Problem(path, OptionalInt.of(line(node)), message));
         }
 
-        private static String below(String path, String key) {
+        private static String childPath(String path, String key) {
             return path.isEmpty() ? key : path + "." + key;
         }
     }

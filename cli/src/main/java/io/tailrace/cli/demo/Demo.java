@@ -1,16 +1,16 @@
 package io.tailrace.cli.demo;
 
+import io.tailrace.cli.demo.DemoSummary.ObservedResults;
+import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
-import io.tailrace.cli.demo.Summary.Counted;
-import io.tailrace.cli.demo.Witness.Sighting;
-import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import io.tailrace.operations.deadletter.Selection;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -29,167 +29,181 @@ import java.util.function.Predicate;
  */
 final class Demo {
 
-    private static final Duration LOOK_EVERY = Duration.ofMillis(200);
-    private static final Duration PATIENCE = Duration.ofSeconds(150);
-    private static final int MOST_TOLD = 10;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration TIMEOUT = Duration.ofSeconds(150);
+    private static final int MAX_REPORTED_ROWS = 10;
 
     private final Clock clock;
     private final Consumer<String> progress;
-    private final Lifetime lifetime;
+    private final GracefulShutdown shutdown;
 
     private long startedMs;
 
     /** @param progress receives one line per step */
-    Demo(Clock clock, Consumer<String> progress, Lifetime lifetime) {
+    Demo(Clock clock, Consumer<String> progress, GracefulShutdown shutdown) {
         this.clock = clock;
         this.progress = progress;
-        this.lifetime = lifetime;
+        this.shutdown = shutdown;
     }
 
     /** Thrown when a step times out or is cancelled. The message names the step and, after a timeout, adds diagnostics. */
-    static final class Stuck extends Exception {
+    static final class DemoAbortedException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        Stuck(String message) {
+        DemoAbortedException(String message) {
             super(message);
         }
     }
 
     /** The rows committed and delivered so far. */
-    private record Look(Set<UUID> events, List<Sighting> sightings, List<Effect> effects, Set<UUID> commands) {}
+    private record DeliverySnapshot(
+            Set<UUID> events, List<ObservedRecord> records, List<Effect> effects, Set<UUID> commands) {}
 
-    Summary run() throws IOException, SQLException, InterruptedException, Stuck {
+    DemoSummary run() throws IOException, SQLException, InterruptedException, DemoAbortedException {
         startedMs = clock.millis();
-        tell("starting PostgreSQL and Kafka");
+        reportProgress("starting PostgreSQL and Kafka");
         try (DemoStack stack = DemoStack.start(clock)) {
             ShopDatabase database = new ShopDatabase(stack.config().source());
             database.create();
-            tell("starting engine, router and executor");
+            reportProgress("starting engine, router and executor");
             stack.parts().start();
             await("all parts to be ready", stack, stack.parts()::areReady);
-            return play(stack, database);
+            return runScenario(stack, database);
         }
     }
 
-    private Summary play(DemoStack stack, ShopDatabase database) throws SQLException, InterruptedException, Stuck {
-        DeadLetters deadLetters = new DeadLetters(stack.config());
+    private DemoSummary runScenario(DemoStack stack, ShopDatabase database)
+            throws SQLException, InterruptedException, DemoAbortedException {
+        DeadLetterAdmin deadLetters = new DeadLetterAdmin(stack.config());
         String servers = stack.config().kafka().bootstrapServers();
-        try (Witness witness = new Witness(servers, isRouted(stack))) {
-            tell("the shop opens: %d orders of %d customers", Story.ORDERS, Story.CUSTOMERS);
-            Shop.Day day = new Shop(database).open();
-            tell("%d orders committed, %d rolled back", day.committed(), day.rolledBack());
+        try (DemoTopicObserver observer = new DemoTopicObserver(servers, destinationFilter(stack))) {
+            reportProgress("the shop opens: %d orders of %d customers", DemoScenario.ORDERS, DemoScenario.CUSTOMERS);
+            DemoShop.TransactionCounts transactions = new DemoShop(database).writeOrders();
+            reportProgress("%d orders committed, %d rolled back", transactions.committed(), transactions.rolledBack());
 
             await("all rows except the two poison rows to arrive", stack, () -> {
-                Look look = look(database, witness);
-                return look.sightings().size() >= look.events().size() - 1
-                        && look.effects().size() >= look.commands().size() - 1;
+                DeliverySnapshot snapshot = snapshot(database, observer);
+                return snapshot.records().size() >= snapshot.events().size() - 1
+                        && snapshot.effects().size() >= snapshot.commands().size() - 1;
             });
             await(
                     "the two poison rows to become dead letters",
                     stack,
-                    () -> parked(deadLetters).size() == 2);
-            parked(deadLetters)
-                    .forEach(letter ->
-                            tell("dead letter: %s, %s: %s", letter.name(), letter.reason(), letter.errorMessage()));
+                    () -> allDeadLetters(deadLetters).size() == 2);
+            allDeadLetters(deadLetters)
+                    .forEach(deadLetter -> reportProgress(
+                            "dead letter: %s, %s: %s",
+                            deadLetter.name(), deadLetter.reason(), deadLetter.errorMessage()));
 
-            tell("repairing: adding a route for %s and switching the carrier on", Story.POINTS_GRANTED);
+            reportProgress(
+                    "repairing: adding a route for %s and switching the carrier on", DemoScenario.POINTS_GRANTED);
             stack.addRoute("loyalty.*");
-            database.switchOn(Story.CARRIER);
+            database.switchOn(DemoScenario.CARRIER);
             long replayed = replay(deadLetters);
-            tell("%d dead letters replayed", replayed);
+            reportProgress("%d dead letters replayed", replayed);
             await("the replayed rows to arrive", stack, () -> {
-                Look look = look(database, witness);
-                return look.sightings().size() >= look.events().size()
-                        && look.effects().size() >= look.commands().size()
-                        && database.openCommands() == 0
-                        && parked(deadLetters).isEmpty();
+                DeliverySnapshot snapshot = snapshot(database, observer);
+                return snapshot.records().size() >= snapshot.events().size()
+                        && snapshot.effects().size() >= snapshot.commands().size()
+                        && database.countPendingCommands() == 0
+                        && allDeadLetters(deadLetters).isEmpty();
             });
-            tell("counting");
-            Counted counted = count(stack, database, parked(deadLetters).size());
-            return Summary.of(day, counted, replayed, elapsedMs() / 1000.0);
+            reportProgress("counting");
+            ObservedResults results =
+                    count(stack, database, allDeadLetters(deadLetters).size());
+            return DemoSummary.of(transactions, results, replayed, elapsedMs() / 1000.0);
         }
     }
 
-    private static long replay(DeadLetters deadLetters) {
-        Replay.Order order = new Replay.Order("demo", "demo", false);
-        return deadLetters.replay(Topics.EVENTS, Selection.ALL, order).count(Outcome.REPLAYED)
-                + deadLetters.replay(Topics.COMMANDS, Selection.ALL, order).count(Outcome.REPLAYED);
+    private static long replay(DeadLetterAdmin deadLetters) {
+        Replay.OperatorRequest order = new Replay.OperatorRequest("demo", "demo", false);
+        return deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, order).count(Outcome.REPLAYED)
+                + deadLetters
+                        .replay(Topics.COMMANDS, DeadLetterFilter.ALL, order)
+                        .count(Outcome.REPLAYED);
     }
 
-    private static List<DeadLetter> parked(DeadLetters deadLetters) {
-        List<DeadLetter> parked = new ArrayList<>(deadLetters.list(Topics.EVENTS, Selection.ALL));
-        parked.addAll(deadLetters.list(Topics.COMMANDS, Selection.ALL));
-        return parked;
+    private static List<DeadLetter> allDeadLetters(DeadLetterAdmin deadLetters) {
+        List<DeadLetter> allDeadLetters = new ArrayList<>(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL));
+        allDeadLetters.addAll(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL));
+        return allDeadLetters;
     }
 
     /** Reads deliveries before committed rows, so that a concurrent commit appears as pending and never as unexpected. */
-    private static Look look(ShopDatabase database, Witness witness) throws SQLException {
+    private static DeliverySnapshot snapshot(ShopDatabase database, DemoTopicObserver observer) throws SQLException {
         List<Effect> effects = database.effects();
-        List<Sighting> sightings = witness.look();
-        return new Look(database.events(), sightings, effects, database.commands());
+        List<ObservedRecord> records = observer.readToEnd();
+        return new DeliverySnapshot(database.eventIds(), records, effects, database.commandIds());
     }
 
     /** Reads the topics from the beginning with a new consumer and compares them with the tables. */
-    private static Counted count(DemoStack stack, ShopDatabase database, int stillDead) throws SQLException {
+    private static ObservedResults count(DemoStack stack, ShopDatabase database, int stillDead) throws SQLException {
         String servers = stack.config().kafka().bootstrapServers();
         Topics topics = stack.config().topicNames();
-        List<Sighting> routed = Witness.readAll(servers, isRouted(stack));
-        Set<String> delivery = Set.of(
+        List<ObservedRecord> routed = DemoTopicObserver.readAll(servers, destinationFilter(stack));
+        Set<String> failureTopics = Set.of(
                 topics.retry(Topics.EVENTS),
                 topics.retry(Topics.COMMANDS),
                 topics.deadLetters(Topics.EVENTS),
                 topics.deadLetters(Topics.COMMANDS));
-        List<Sighting> travelled = Witness.readAll(servers, delivery::contains);
+        List<ObservedRecord> retriesAndDeadLetters = DemoTopicObserver.readAll(servers, failureTopics::contains);
         List<Effect> effects = database.effects();
-        List<String> outOfOrder = new ArrayList<>(Tally.eventsOutOfOrder(routed));
-        outOfOrder.addAll(Tally.effectsOutOfOrder(effects, Story.CHARGE_CARD));
-        return new Counted(
-                database.orders(),
-                routed.stream().map(Sighting::key).distinct().count(),
-                Tally.of(database.events(), routed.stream().map(Sighting::id).toList()),
-                Tally.of(
-                        database.commands(),
+        List<String> outOfOrder = new ArrayList<>(DeliveryComparison.eventsOutOfOrder(routed));
+        outOfOrder.addAll(DeliveryComparison.effectsOutOfOrder(effects, DemoScenario.CHARGE_CARD));
+        return new ObservedResults(
+                database.countOrders(),
+                routed.stream().map(ObservedRecord::key).distinct().count(),
+                DeliveryComparison.of(
+                        database.eventIds(),
+                        routed.stream().map(ObservedRecord::id).toList()),
+                DeliveryComparison.of(
+                        database.commandIds(),
                         effects.stream()
                                 .map(effect -> effect.commandId().toString())
                                 .toList()),
                 outOfOrder,
-                distinct(travelled, Demo::isRetry),
-                distinct(travelled, seen -> seen.topic().endsWith(".dlq") && !seen.tombstone()),
+                countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
+                countDistinctIds(
+                        retriesAndDeadLetters, record -> record.topic().endsWith(".dlq") && !record.tombstone()),
                 stillDead);
     }
 
     /** Returns whether the record is of a row that failed. A row that only waits behind it has no attempts. */
-    private static boolean isRetry(Sighting seen) {
-        boolean waits = seen.header("tailrace-kind").equals("failed")
-                || seen.header("tailrace-kind").equals("waiting");
-        return seen.topic().endsWith(".retry")
+    private static boolean isRetry(ObservedRecord record) {
+        boolean waits = record.header("tailrace-kind").equals("failed")
+                || record.header("tailrace-kind").equals("waiting");
+        return record.topic().endsWith(".retry")
                 && waits
-                && !seen.header("tailrace-attempt").isEmpty()
-                && !seen.header("tailrace-attempt").equals("0");
+                && !record.header("tailrace-attempt").isEmpty()
+                && !record.header("tailrace-attempt").equals("0");
     }
 
-    private static long distinct(List<Sighting> sightings, Predicate<Sighting> wanted) {
-        return sightings.stream().filter(wanted).map(Sighting::id).distinct().count();
+    private static long countDistinctIds(List<ObservedRecord> records, Predicate<ObservedRecord> filter) {
+        return records.stream()
+                .filter(filter)
+                .map(ObservedRecord::id)
+                .distinct()
+                .count();
     }
 
-    private static Predicate<String> isRouted(DemoStack stack) {
+    private static Predicate<String> destinationFilter(DemoStack stack) {
         Topics topics = stack.config().topicNames();
         String prefix = topics.defaultDestination("");
         return topic -> topic.startsWith(prefix) && !topics.isReserved(topic, List.of());
     }
 
     private interface Condition {
-        boolean holds() throws SQLException;
+        boolean isMet() throws SQLException;
     }
 
-    private void await(String what, DemoStack stack, Condition condition)
-            throws SQLException, InterruptedException, Stuck {
-        while (!condition.holds()) {
-            if (elapsedMs() > PATIENCE.toMillis()) {
-                throw new Stuck("timed out waiting for " + what + diagnosis(stack));
+    private void await(String description, DemoStack stack, Condition condition)
+            throws SQLException, InterruptedException, DemoAbortedException {
+        while (!condition.isMet()) {
+            if (elapsedMs() > TIMEOUT.toMillis()) {
+                throw new DemoAbortedException("timed out waiting for " + description + diagnosis(stack));
             }
-            if (lifetime.isAskedToEnd(LOOK_EVERY)) {
-                throw new Stuck("was cancelled while waiting for " + what);
+            if (shutdown.isRequestedWithin(POLL_INTERVAL)) {
+                throw new DemoAbortedException("was cancelled while waiting for " + description);
             }
         }
     }
@@ -202,29 +216,32 @@ final class Demo {
         }
         try {
             ShopDatabase database = new ShopDatabase(stack.config().source());
-            try (Witness witness = new Witness(stack.config().kafka().bootstrapServers(), isRouted(stack))) {
-                Tally events = Tally.of(
-                        database.events(),
-                        witness.look().stream().map(Sighting::id).toList());
+            try (DemoTopicObserver observer =
+                    new DemoTopicObserver(stack.config().kafka().bootstrapServers(), destinationFilter(stack))) {
+                DeliveryComparison events = DeliveryComparison.of(
+                        database.eventIds(),
+                        observer.readToEnd().stream().map(ObservedRecord::id).toList());
                 lines.add("events: %d committed, %d routed, missing %s"
                         .formatted(
                                 events.committed(),
-                                events.seen(),
-                                events.missing().stream().limit(MOST_TOLD).toList()));
+                                events.delivered(),
+                                events.missing().stream()
+                                        .limit(MAX_REPORTED_ROWS)
+                                        .toList()));
             }
-            lines.addAll(database.unfinished(MOST_TOLD));
-            var status = new io.tailrace.operations.status.Status(stack.config(), clock).look();
+            lines.addAll(database.describeUnfinishedCommands(MAX_REPORTED_ROWS));
+            var status = new io.tailrace.operations.status.StatusCollector(stack.config(), clock).collect();
             status.sources().forEach(source -> lines.add("slot: " + source.slot()));
             status.lags().forEach(lag -> lines.add(lag.toString()));
             lines.add("dead letters: " + status.deadLetters());
             lines.addAll(status.problems());
-        } catch (SQLException | RuntimeException unknown) {
-            lines.add("further diagnostics failed: " + unknown);
+        } catch (SQLException | RuntimeException e) {
+            lines.add("further diagnostics failed: " + e);
         }
         return "\n  " + String.join("\n  ", lines);
     }
 
-    private void tell(String line, Object... arguments) {
+    private void reportProgress(String line, Object... arguments) {
         progress.accept("%5.1f s  %s".formatted(elapsedMs() / 1000.0, line.formatted(arguments)));
     }
 

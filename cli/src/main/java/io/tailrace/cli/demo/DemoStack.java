@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.cli.config.ConfigFile;
 import io.tailrace.cli.dev.DevConfig;
-import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.RunningParts;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
@@ -62,19 +62,19 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
                     servers.broker().bootstrapServers(),
                     DevConfig.stateDirectory(directory));
             TailraceConfig config = ConfigFile.read("demo", text);
-            DevConfig.prepare(servers, config);
+            DevConfig.prepareDatabase(servers, config);
             MeterRegistry metrics = new SimpleMeterRegistry();
             List<Part> parts = List.of(
                     new CdcEngine(config, metrics, clock),
                     new OutboxRouter(config, metrics, clock),
                     new CommandExecutor(config, ShopHandlers.all(), metrics, clock));
-            return new DemoStack(directory, servers, config, new RunningParts(parts, Lifetime.STOP_WITHIN));
-        } catch (SQLException | RuntimeException | Error failed) {
+            return new DemoStack(directory, servers, config, new RunningParts(parts, GracefulShutdown.STOP_TIMEOUT));
+        } catch (SQLException | RuntimeException | Error e) {
             if (servers != null) {
                 servers.close();
             }
             Directories.delete(directory);
-            throw failed;
+            throw e;
         }
     }
 

@@ -1,10 +1,10 @@
 package io.tailrace.cli.demo;
 
-import io.tailrace.cli.output.Called;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Logging;
+import io.tailrace.cli.output.CliLogging;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
-import io.tailrace.cli.runtime.Lifetime;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.Verb;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -35,33 +35,33 @@ public final class DemoVerb extends Verb.WithOutput {
     public Integer call() throws IOException, SQLException, InterruptedException {
         if (!once) {
             throw new UsageError(
-                    "the demo requires --once (for a stack that keeps running: " + Called.name() + " dev)");
+                    "the demo requires --once (for a stack that keeps running: " + ProgramName.get() + " dev)");
         }
         PrintWriter err = err();
         Path log = Files.createTempFile("tailrace-demo-", ".log");
-        Logging.to(log);
-        try (Lifetime lifetime = Lifetime.begin()) {
-            Demo demo = new Demo(Clock.systemUTC(), err::println, lifetime);
-            Summary summary = demo.run();
+        CliLogging.redirectTo(log);
+        try (GracefulShutdown shutdown = GracefulShutdown.install()) {
+            Demo demo = new Demo(Clock.systemUTC(), err::println, shutdown);
+            DemoSummary summary = demo.run();
             print(summary);
-            if (summary.isRight()) {
+            if (summary.passed()) {
                 Files.deleteIfExists(log);
-                return Exit.DONE;
+                return ExitCodes.OK;
             }
             err.println("Failed checks:");
-            summary.wrong().forEach(wrong -> err.println("  " + wrong));
-        } catch (Demo.Stuck stuck) {
-            err.println("The demo " + stuck.getMessage());
+            summary.violations().forEach(violation -> err.println("  " + violation));
+        } catch (Demo.DemoAbortedException e) {
+            err.println("The demo " + e.getMessage());
         }
         err.println("The log of all parts: " + log);
-        return Exit.FAILED;
+        return ExitCodes.FAILED;
     }
 
-    private void print(Summary summary) {
+    private void print(DemoSummary summary) {
         if (output.isJson()) {
             Map<String, Object> json = new LinkedHashMap<>(summary.counts());
-            json.put("right", summary.isRight());
-            output.json(json);
+            json.put("right", summary.passed());
+            output.printJson(json);
             return;
         }
         Map<String, Number> counts = summary.counts();
@@ -71,7 +71,7 @@ public final class DemoVerb extends Verb.WithOutput {
         counts.forEach((name, count) -> out.println(("%-" + (width + 2) + "s%8s").formatted(name, count)));
         out.println();
         out.println(
-                summary.isRight()
+                summary.passed()
                         ? "Right: every committed row arrived once and in order, and nothing else did."
                         : "NOT RIGHT.");
     }

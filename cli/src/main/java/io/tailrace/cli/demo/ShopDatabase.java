@@ -26,7 +26,7 @@ record ShopDatabase(SourceConfig source) {
             """;
 
     /** The row that a handler inserts when it runs a command. */
-    record Effect(UUID commandId, String name, String customer, int n) {}
+    record Effect(UUID commandId, String name, String customer, int sequence) {}
 
     Connection connect() throws SQLException {
         return DriverManager.getConnection(source.jdbcUrl(), source.user(), "");
@@ -40,20 +40,20 @@ record ShopDatabase(SourceConfig source) {
         execute("UPDATE shop.switches SET is_on = true WHERE name = '" + name + "'");
     }
 
-    Set<UUID> events() throws SQLException {
-        return ids("SELECT id FROM tailrace.outbox");
+    Set<UUID> eventIds() throws SQLException {
+        return queryIds("SELECT id FROM tailrace.outbox");
     }
 
-    Set<UUID> commands() throws SQLException {
-        return ids("SELECT id FROM tailrace.internal_command");
+    Set<UUID> commandIds() throws SQLException {
+        return queryIds("SELECT id FROM tailrace.internal_command");
     }
 
-    long orders() throws SQLException {
-        return number("SELECT count(*) FROM shop.orders");
+    long countOrders() throws SQLException {
+        return queryLong("SELECT count(*) FROM shop.orders");
     }
 
-    long openCommands() throws SQLException {
-        return number("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
+    long countPendingCommands() throws SQLException {
+        return queryLong("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
     }
 
     /** Returns the effects in insertion order. */
@@ -64,21 +64,21 @@ record ShopDatabase(SourceConfig source) {
     }
 
     /** Describes pending and dead commands for diagnostics, one per line. */
-    List<String> unfinished(int most) throws SQLException {
+    List<String> describeUnfinishedCommands(int limit) throws SQLException {
         String sql = """
                 SELECT format('command %s %s key=%s %s turn=%s attempts=%s place=%s not_before=%s run_at=%s last_error=%s',
                               id, command_name, ordering_key, status, turn, attempts, place, not_before, run_at,
                               split_part(last_error, chr(10), 1))
                 FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD') ORDER BY run_at
                 """;
-        return query(sql + "LIMIT " + most, row -> row.getString(1));
+        return query(sql + "LIMIT " + limit, row -> row.getString(1));
     }
 
-    private Set<UUID> ids(String sql) throws SQLException {
+    private Set<UUID> queryIds(String sql) throws SQLException {
         return new HashSet<>(query(sql, row -> row.getObject(1, UUID.class)));
     }
 
-    private long number(String sql) throws SQLException {
+    private long queryLong(String sql) throws SQLException {
         return query(sql, row -> row.getLong(1)).get(0);
     }
 

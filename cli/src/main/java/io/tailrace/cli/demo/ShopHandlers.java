@@ -21,13 +21,13 @@ final class ShopHandlers {
      * @param n the order's sequence number for its customer
      * @param failures how many attempts must fail
      */
-    record Order(int n, int failures) {}
+    record OrderPayload(int n, int failures) {}
 
     static Handlers all() {
         return Handlers.of(new ChargeCard(), new SendReminder(), new BookCarrier());
     }
 
-    private static void effect(CommandContext command, Order order) throws SQLException {
+    private static void insertEffect(CommandContext command, OrderPayload order) throws SQLException {
         try (PreparedStatement statement = command.connection()
                 .prepareStatement("INSERT INTO shop.effects (command_id, name, customer, n) VALUES (?, ?, ?, ?)")) {
             statement.setObject(1, command.id());
@@ -41,20 +41,20 @@ final class ShopHandlers {
     private static final class ChargeCard implements CommandHandler {
         @Override
         public Set<String> names() {
-            return Set.of(Story.CHARGE_CARD);
+            return Set.of(DemoScenario.CHARGE_CARD);
         }
 
         @Override
         public Result handle(CommandContext command) throws Exception {
-            Order order = command.payloadAs(Order.class);
-            effect(command, order);
+            OrderPayload order = command.payloadAs(OrderPayload.class);
+            insertEffect(command, order);
             if (command.attempt() <= order.failures()) {
                 return Result.failure("the bank does not answer");
             }
             command.outbox()
                     .publish(
                             command.connection(),
-                            Event.of(Story.CARD_CHARGED)
+                            Event.of(DemoScenario.CARD_CHARGED)
                                     .key(command.orderingKey().orElseThrow())
                                     .json("{\"n\": " + order.n() + "}"));
             return Result.success();
@@ -64,12 +64,12 @@ final class ShopHandlers {
     private static final class SendReminder implements CommandHandler {
         @Override
         public Set<String> names() {
-            return Set.of(Story.SEND_REMINDER);
+            return Set.of(DemoScenario.SEND_REMINDER);
         }
 
         @Override
         public Result handle(CommandContext command) throws Exception {
-            effect(command, command.payloadAs(Order.class));
+            insertEffect(command, command.payloadAs(OrderPayload.class));
             return Result.success();
         }
     }
@@ -77,15 +77,15 @@ final class ShopHandlers {
     private static final class BookCarrier implements CommandHandler {
         @Override
         public Set<String> names() {
-            return Set.of(Story.BOOK_CARRIER);
+            return Set.of(DemoScenario.BOOK_CARRIER);
         }
 
         @Override
         public Result handle(CommandContext command) throws Exception {
-            effect(command, command.payloadAs(Order.class));
+            insertEffect(command, command.payloadAs(OrderPayload.class));
             try (PreparedStatement statement =
                     command.connection().prepareStatement("SELECT is_on FROM shop.switches WHERE name = ?")) {
-                statement.setString(1, Story.CARRIER);
+                statement.setString(1, DemoScenario.CARRIER);
                 try (ResultSet row = statement.executeQuery()) {
                     return row.next() && row.getBoolean(1)
                             ? Result.success()

@@ -1,6 +1,6 @@
 /**
- * The {@code demo} verb, which runs a sample shop end to end. {@code Demo} drives the scenario, {@code Shop} writes
- * orders, {@code ShopHandlers} runs the commands, {@code Witness} reads the topics, and {@code Tally} compares
+ * The {@code demo} verb, which runs a sample shop end to end. {@code Demo} drives the scenario, {@code DemoShop} writes
+ * orders, {@code ShopHandlers} runs the commands, {@code DemoTopicObserver} reads the topics, and {@code DeliveryComparison} compares
  * committed and delivered rows. The verification is independent of the parts that it checks.
  */
 @NullMarked

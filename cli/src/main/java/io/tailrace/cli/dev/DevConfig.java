@@ -1,11 +1,11 @@
 package io.tailrace.cli.dev;
 
 import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.config.ConfigRefused;
-import io.tailrace.cli.output.Called;
+import io.tailrace.cli.config.InvalidConfigException;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -27,7 +27,7 @@ import java.sql.SQLException;
  */
 public final class DevConfig {
 
-    static final String FILE = "tailrace.yml";
+    static final String FILE_NAME = "tailrace.yml";
 
     private static final int POSTGRES_PORT = 15_432;
     private static final int KAFKA_PORT = 19_092;
@@ -35,17 +35,23 @@ public final class DevConfig {
 
     private DevConfig() {}
 
-    static TailraceConfig in(Path data) throws IOException {
-        Path file = data.resolve(FILE);
+    static TailraceConfig readOrCreate(Path dataDirectory) throws IOException {
+        Path file = dataDirectory.resolve(FILE_NAME);
         if (!Files.exists(file)) {
-            Files.writeString(file, text(free(POSTGRES_PORT), free(KAFKA_PORT), free(HTTP_PORT), stateDirectory(data)));
+            Files.writeString(
+                    file,
+                    initialYaml(
+                            freePort(POSTGRES_PORT),
+                            freePort(KAFKA_PORT),
+                            freePort(HTTP_PORT),
+                            stateDirectory(dataDirectory)));
         }
         TailraceConfig config = ConfigFile.read(file);
         if (config.sources().size() > 1) {
-            throw new ConfigRefused(
+            throw new InvalidConfigException(
                     "`%s dev` runs one database, and %s names several under sources: keep one of them, as source; or run your own"
-                                    .formatted(Called.name(), file)
-                            + " PostgreSQL and Kafka, and `%s run --config <file>`".formatted(Called.name()));
+                                    .formatted(ProgramName.get(), file)
+                            + " PostgreSQL and Kafka, and `%s run --config <file>`".formatted(ProgramName.get()));
         }
         return config;
     }
@@ -55,14 +61,14 @@ public final class DevConfig {
         // The reader has checked that each address ends in a port up to 65535.
         int port = Integer.parseInt(servers.substring(servers.lastIndexOf(':') + 1));
         if (port == 0) {
-            throw new ConfigRefused(
+            throw new InvalidConfigException(
                     "kafka.bootstrap-servers must be 127.0.0.1:<port> with a port from 1 to 65535 for `%s dev`, is %s"
-                            .formatted(Called.name(), servers));
+                            .formatted(ProgramName.get(), servers));
         }
         return port;
     }
 
-    private static boolean exists(EmbeddedStack stack, String database) throws SQLException {
+    private static boolean databaseExists(EmbeddedStack stack, String database) throws SQLException {
         try (Connection connection =
                         DriverManager.getConnection(stack.postgres().jdbcUrl());
                 PreparedStatement statement =
@@ -74,7 +80,7 @@ public final class DevConfig {
         }
     }
 
-    private static String text(int postgres, int kafka, int http, String state) {
+    private static String initialYaml(int postgres, int kafka, int http, String state) {
         return """
                 # Written by `tailrace dev` at its first start, with ports that were free; change it as you like.
                 # List all keys with: tailrace config reference
@@ -103,10 +109,10 @@ public final class DevConfig {
     }
 
     /** Returns the preferred port if it is free, and otherwise any free port. */
-    private static int free(int wanted) throws IOException {
-        try (ServerSocket socket = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
+    private static int freePort(int preferred) throws IOException {
+        try (ServerSocket socket = new ServerSocket(preferred, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
-        } catch (IOException taken) {
+        } catch (IOException e) {
             try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             }
@@ -114,18 +120,18 @@ public final class DevConfig {
     }
 
     /** Creates the configured database on the embedded server if it is missing, and migrates it. */
-    public static void prepare(EmbeddedStack stack, TailraceConfig config) throws SQLException {
+    public static void prepareDatabase(EmbeddedStack stack, TailraceConfig config) throws SQLException {
         String database = config.source().database();
-        if (!exists(stack, database)) {
+        if (!databaseExists(stack, database)) {
             try {
                 stack.postgres().createDatabase(database);
-            } catch (IllegalArgumentException notPlain) {
-                throw new ConfigRefused(
+            } catch (IllegalArgumentException e) {
+                throw new InvalidConfigException(
                         "source.database: dev can only create a database whose name has up to 63 letters, digits and _; choose such a name");
             }
         }
         try (Connection connection =
-                Sessions.of(config.source(), Purpose.SCHEMA).open()) {
+                Sessions.of(config.source(), SessionPurpose.SCHEMA).open()) {
             Schema.migrate(
                     connection,
                     config.source().tables(),
@@ -135,7 +141,7 @@ public final class DevConfig {
     }
 
     /** The router's state directory, escaped for single quotes in a configuration file. */
-    public static String stateDirectory(Path data) {
-        return data.resolve("state").toString().replace("'", "''").replace("${", "$${");
+    public static String stateDirectory(Path dataDirectory) {
+        return dataDirectory.resolve("state").toString().replace("'", "''").replace("${", "$${");
     }
 }

@@ -2,15 +2,15 @@ package io.tailrace.cli.dev;
 
 import io.tailrace.cli.config.ConfigOption;
 import io.tailrace.cli.config.TextFile;
-import io.tailrace.cli.output.Called;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
+import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
-import io.tailrace.cli.runtime.HttpListener;
-import io.tailrace.cli.runtime.Lifetime;
-import io.tailrace.cli.runtime.PartName;
-import io.tailrace.cli.runtime.Service;
-import io.tailrace.cli.runtime.StartChecks;
+import io.tailrace.cli.runtime.MonitoringServer;
+import io.tailrace.cli.runtime.OfflineStartChecks;
+import io.tailrace.cli.runtime.PartType;
+import io.tailrace.cli.runtime.TailraceService;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         description = {
             "Run PostgreSQL, Kafka and all parts of Tailrace on this machine, without Docker, until Ctrl-C.",
             "Data is kept across restarts. Other verbs use this stack by default when run in the same directory.",
-            DevVerb.OPEN_TO_ALL
+            DevVerb.SECURITY_WARNING
         },
         footer = {
             "  tailrace dev",
@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
         })
 public final class DevVerb extends Verb {
 
-    static final String OPEN_TO_ALL =
+    static final String SECURITY_WARNING =
             "Every user of this machine can reach both servers without a password, and run programs as you through PostgreSQL.";
 
     @Option(
@@ -62,80 +62,80 @@ public final class DevVerb extends Verb {
 
     @Override
     public Integer call() throws IOException, InterruptedException, SQLException {
-        try (Lifetime lifetime = Lifetime.begin();
-                FileChannel file = lockFile();
+        try (GracefulShutdown shutdown = GracefulShutdown.install();
+                FileChannel file = openLockFile();
                 FileLock lock = file.tryLock()) {
             Path data = directory.toRealPath();
             if (lock == null) {
-                throw new VerbFailed(
-                        "another `" + Called.name() + " dev` runs on " + data + "; stop it or choose another --data");
+                throw new VerbFailedException("another `" + ProgramName.get() + " dev` runs on " + data
+                        + "; stop it or choose another --data");
             }
-            TailraceConfig config = DevConfig.in(data);
-            Path yaml = data.resolve(DevConfig.FILE);
-            Set<PartName> parts =
-                    noExecutor ? EnumSet.of(PartName.ENGINE, PartName.ROUTER) : EnumSet.allOf(PartName.class);
-            HandlerJars jars = new StartChecks(yaml).require(parts, true);
-            HttpListener.requireFree(config.http());
-            Service service = new Service(config, parts, jars, ConfigOption.of(yaml));
-            try (EmbeddedStack stack = servers(data, config)) {
+            TailraceConfig config = DevConfig.readOrCreate(data);
+            Path yaml = data.resolve(DevConfig.FILE_NAME);
+            Set<PartType> parts =
+                    noExecutor ? EnumSet.of(PartType.ENGINE, PartType.ROUTER) : EnumSet.allOf(PartType.class);
+            HandlerJars jars = new OfflineStartChecks(yaml).verify(parts, true);
+            MonitoringServer.requireFreePort(config.http());
+            TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
+            try (EmbeddedStack stack = startServers(data, config)) {
                 // PostgreSQL is a separate process and would outlive the JVM.
-                lifetime.beforeGivingUp(() -> stack.postgres().stopImmediate());
+                shutdown.onStopTimeout(() -> stack.postgres().stopImmediate());
                 PrintWriter err = err();
-                int exit;
+                int exitCode;
                 try {
-                    DevConfig.prepare(stack, config);
-                    exit = service.run(lifetime, err, () -> greet(stack, config, data));
-                } catch (StartRefused refused) {
-                    err.println("Refused: " + refused.getMessage());
-                    exit = Exit.REFUSED;
+                    DevConfig.prepareDatabase(stack, config);
+                    exitCode = service.run(shutdown, err, () -> printBanner(stack, config, data));
+                } catch (StartRefused e) {
+                    err.println("Refused: " + e.getMessage());
+                    exitCode = ExitCodes.REFUSED;
                 }
-                if (exit != Exit.DONE) {
-                    keepServers(
-                            lifetime, stack.postgres().psqlLine(config.source().database()), yaml);
+                if (exitCode != ExitCodes.OK) {
+                    keepServersRunning(
+                            shutdown, stack.postgres().psqlLine(config.source().database()), yaml);
                 }
-                return exit;
+                return exitCode;
             }
         }
     }
 
-    private FileChannel lockFile() {
+    private FileChannel openLockFile() {
         try {
             // Some versions of createDirectories refuse a link to a directory.
             Path data = Files.isDirectory(directory) ? directory : Files.createDirectories(directory);
             return FileChannel.open(data.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        } catch (IOException unwritable) {
-            throw new VerbFailed("Cannot write to %s: %s. Specify a writable directory with --data."
-                    .formatted(directory.toAbsolutePath(), TextFile.reason(unwritable)));
+        } catch (IOException e) {
+            throw new VerbFailedException("Cannot write to %s: %s. Specify a writable directory with --data."
+                    .formatted(directory.toAbsolutePath(), TextFile.describeError(e)));
         }
     }
 
     /** Keeps the servers running until shutdown, because the user needs them to repair a failed part. */
-    private void keepServers(Lifetime lifetime, String psql, Path yaml) throws InterruptedException {
+    private void keepServersRunning(GracefulShutdown shutdown, String psql, Path yaml) throws InterruptedException {
         err().printf("""
                         The parts are stopped. PostgreSQL and Kafka keep running, so that you can correct this from another terminal:
                           %s
                           %s status --config '%s'
                         Then press Ctrl-C and start dev again.
-                        """, psql, Called.name(), yaml);
-        lifetime.awaitEnd();
+                        """, psql, ProgramName.get(), yaml);
+        shutdown.awaitRequest();
     }
 
-    /** @throws VerbFailed if a port is in use, with its configuration key */
-    private static EmbeddedStack servers(Path data, TailraceConfig config) {
+    /** @throws VerbFailedException if a port is in use, with its configuration key */
+    private static EmbeddedStack startServers(Path data, TailraceConfig config) {
         int kafka = DevConfig.kafkaPort(config);
         try {
             return EmbeddedStack.start(data, config.source().port(), kafka, false);
-        } catch (EmbeddedStartException failed) {
-            if (failed.takenPort().isEmpty()) {
-                throw failed;
+        } catch (EmbeddedStartException e) {
+            if (e.takenPort().isEmpty()) {
+                throw e;
             }
-            String key = failed.takenPort().getAsInt() == kafka ? "kafka.bootstrap-servers" : "source.port";
-            throw new VerbFailed("%s The port is set by %s in %s."
-                    .formatted(failed.getMessage(), key, data.resolve(DevConfig.FILE)));
+            String key = e.takenPort().getAsInt() == kafka ? "kafka.bootstrap-servers" : "source.port";
+            throw new VerbFailedException("%s The port is set by %s in %s."
+                    .formatted(e.getMessage(), key, data.resolve(DevConfig.FILE_NAME)));
         }
     }
 
-    private void greet(EmbeddedStack stack, TailraceConfig config, Path data) {
+    private void printBanner(EmbeddedStack stack, TailraceConfig config, Path data) {
         String psql = stack.postgres().psqlLine(config.source().database());
         String kafka = stack.broker().bootstrapServers();
         String namespace = config.namespace().value();
@@ -164,19 +164,19 @@ public final class DevVerb extends Verb {
                 data,
                 psql,
                 kafka,
-                metrics(config.http()),
+                metricsAddress(config.http()),
                 noExecutor
                         ? "none here: commands wait for your application's executor"
                         : "runs the handlers in $TAILRACE_CLASSPATH",
-                OPEN_TO_ALL,
+                SECURITY_WARNING,
                 psql,
                 kafka,
                 namespace,
-                Called.name(),
-                data.resolve(DevConfig.FILE));
+                ProgramName.get(),
+                data.resolve(DevConfig.FILE_NAME));
     }
 
-    private static String metrics(HttpConfig http) {
+    private static String metricsAddress(HttpConfig http) {
         if (!http.enabled()) {
             return "off (http.enabled)";
         }

@@ -16,15 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StandardOutput {
 
-    private final Watched stream;
+    private final ErrorRecordingStream stream;
     private final PrintWriter writer;
 
     public StandardOutput() {
-        this(new FileOutputStream(FileDescriptor.out), Output.isTerminal() ? ofTerminal() : StandardCharsets.UTF_8);
+        this(
+                new FileOutputStream(FileDescriptor.out),
+                ResultPrinter.isTerminal() ? terminalCharset() : StandardCharsets.UTF_8);
     }
 
     public StandardOutput(OutputStream stream, Charset charset) {
-        this.stream = new Watched(stream);
+        this.stream = new ErrorRecordingStream(stream);
         this.writer = new PrintWriter(this.stream, true, charset);
     }
 
@@ -36,7 +38,7 @@ public final class StandardOutput {
      * Flushes and returns whether all output was written. Reports a failure on standard error, except for a broken
      * pipe.
      */
-    public boolean isWritten() {
+    public boolean tryFlush() {
         writer.flush();
         IOException failure = stream.failure;
         if (failure == null) {
@@ -49,25 +51,25 @@ public final class StandardOutput {
         return false;
     }
 
-    private static Charset ofTerminal() {
+    private static Charset terminalCharset() {
         // stdout.encoding exists since Java 19.
         String name = System.getProperty("stdout.encoding", System.getProperty("native.encoding", "UTF-8"));
         return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
     }
 
     /** Records the first write error. Used only by the main thread. */
-    private static final class Watched extends FilterOutputStream {
+    private static final class ErrorRecordingStream extends FilterOutputStream {
 
         private @Nullable IOException failure;
 
-        Watched(OutputStream out) {
+        ErrorRecordingStream(OutputStream out) {
             super(out);
         }
 
         @Override
-        public void write(byte[] bytes, int from, int length) throws IOException {
+        public void write(byte[] bytes, int offset, int length) throws IOException {
             try {
-                out.write(bytes, from, length);
+                out.write(bytes, offset, length);
             } catch (IOException e) {
                 failure = failure == null ? e : failure;
                 throw e;

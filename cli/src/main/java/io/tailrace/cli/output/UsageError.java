@@ -15,8 +15,8 @@ public final class UsageError extends RuntimeException {
     public static <T> T ifInvalid(Supplier<T> fromArguments) {
         try {
             return fromArguments.get();
-        } catch (IllegalArgumentException invalid) {
-            throw new UsageError(String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new UsageError(String.valueOf(e.getMessage()));
         }
     }
 }

@@ -49,15 +49,17 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             Upcaster.class,
             PayloadMapper.class);
 
-    public static HandlerJars onClassPath() {
-        return load(Thread.currentThread().getContextClassLoader(), added(System.getProperty("java.class.path", "")));
+    public static HandlerJars fromClassPath() {
+        return load(
+                Thread.currentThread().getContextClassLoader(),
+                applicationEntries(System.getProperty("java.class.path", "")));
     }
 
     /**
      * Returns the class path entries outside Tailrace's {@code lib}. Empty in an IDE or a build, where Tailrace's
      * libraries cannot be distinguished from the application's.
      */
-    private static List<Path> added(String classPath) {
+    private static List<Path> applicationEntries(String classPath) {
         try {
             Path lib = Path.of(HandlerJars.class
                             .getProtectionDomain()
@@ -68,19 +70,19 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             if (lib == null || !lib.endsWith("lib")) {
                 return List.of();
             }
-            List<Path> added = new ArrayList<>();
+            List<Path> applicationEntries = new ArrayList<>();
             for (String entry : classPath.split(File.pathSeparator, -1)) {
                 // Java does not expand the wildcard of a directory without jars.
                 if (!entry.isEmpty()
                         && !entry.endsWith("*")
                         && !lib.toFile()
                                 .equals(new File(entry).getCanonicalFile().getParentFile())) {
-                    added.add(Path.of(entry));
+                    applicationEntries.add(Path.of(entry));
                 }
             }
-            return added;
-        } catch (URISyntaxException | IOException unreadable) {
-            throw new StartRefused("handlers: the class path cannot be read: " + unreadable);
+            return applicationEntries;
+        } catch (URISyntaxException | IOException e) {
+            throw new StartRefused("handlers: the class path cannot be read: " + e);
         }
     }
 
@@ -90,22 +92,22 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
      * @throws StartRefused if a declared class cannot be used, or if an entry has a problem and no handler was found
      */
     static HandlerJars load(ClassLoader loader, List<Path> entries) {
-        Map<String, URL> declared = declared(loader);
+        Map<String, URL> declared = readServiceFiles(loader);
         Handlers handlers;
         try {
             handlers = Handlers.discovered(loader);
-        } catch (ServiceConfigurationError | LinkageError | RuntimeException broken) {
+        } catch (ServiceConfigurationError | LinkageError | RuntimeException error) {
             // A jar's layout or Java version explains more than "Provider not found".
             List<String> problems =
-                    new ArrayList<>(inspect(entries, new JarInspection(loader, declared.keySet(), true)));
-            problems.add("handlers: " + describe(broken, declared));
+                    new ArrayList<>(inspect(entries, new HandlerJarScanner(loader, declared.keySet(), true)));
+            problems.add("handlers: " + describe(error, declared));
             throw new StartRefused(problems);
         }
-        boolean any = !handlers.names().isEmpty()
+        boolean hasHandlers = !handlers.names().isEmpty()
                 || !handlers.events().subscriptions().isEmpty();
-        List<String> problems =
-                inspect(entries, new JarInspection(loader, withSuperclasses(declared.keySet(), loader), any));
-        if (!any && !problems.isEmpty()) {
+        List<String> problems = inspect(
+                entries, new HandlerJarScanner(loader, withSuperclasses(declared.keySet(), loader), hasHandlers));
+        if (!hasHandlers && !problems.isEmpty()) {
             throw new StartRefused(problems);
         }
         return new HandlerJars(handlers, problems);
@@ -119,54 +121,54 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
         warnings.forEach(warning -> LOG.warn(
                 "{}. Until that is corrected and the executor restarted, executor.on-missing-handler is wait",
                 warning));
-        ExecutorConfig given = config.executor();
+        ExecutorConfig executor = config.executor();
         return config.with(new ExecutorConfig(
-                given.workers(),
-                given.retry(),
-                given.retryByName(),
-                given.handlerTimeout(),
+                executor.workers(),
+                executor.retry(),
+                executor.retryByName(),
+                executor.handlerTimeout(),
                 ExecutorConfig.MissingHandler.WAIT,
-                given.stopTimeout(),
-                given.switchedOff(),
-                given.externalLease(),
-                given.webhooks(),
-                given.onDeadLetter()));
+                executor.stopTimeout(),
+                executor.switchedOff(),
+                executor.externalLease(),
+                executor.webhooks(),
+                executor.onDeadLetter()));
     }
 
-    private static List<String> inspect(List<Path> entries, JarInspection inspection) {
+    private static List<String> inspect(List<Path> entries, HandlerJarScanner inspection) {
         return entries.stream()
-                .flatMap(entry -> inspection.problems(entry).stream())
+                .flatMap(entry -> inspection.scan(entry).stream())
                 .map(problem -> "handlers: " + problem)
                 .toList();
     }
 
-    private static String describe(Throwable broken, Map<String, URL> declared) {
-        if (broken instanceof NoClassDefFoundError) {
-            return "a class that they need is not in $TAILRACE_CLASSPATH: " + broken;
+    private static String describe(Throwable error, Map<String, URL> declared) {
+        if (error instanceof NoClassDefFoundError) {
+            return "a class that they need is not in $TAILRACE_CLASSPATH: " + error;
         }
-        if (broken instanceof IllegalArgumentException) {
-            return String.valueOf(broken.getMessage());
+        if (error instanceof IllegalArgumentException) {
+            return String.valueOf(error.getMessage());
         }
-        if (!(broken instanceof ServiceConfigurationError)) {
-            return "loading them failed: " + broken
-                    + Arrays.stream(broken.getStackTrace())
+        if (!(error instanceof ServiceConfigurationError)) {
+            return "loading them failed: " + error
+                    + Arrays.stream(error.getStackTrace())
                             .filter(frame -> frame.getModuleName() == null)
                             .findFirst()
                             .map(frame -> " at " + frame)
                             .orElse("");
         }
-        String message = String.valueOf(broken.getMessage());
-        String place = Arrays.stream(message.split(" ", -1))
+        String message = String.valueOf(error.getMessage());
+        String location = Arrays.stream(message.split(" ", -1))
                 .filter(declared::containsKey)
                 .findFirst()
                 .map(name -> " (declared in " + declared.get(name) + ")")
                 .orElse("");
-        return message + (broken.getCause() == null ? "" : ": " + broken.getCause()) + place
+        return message + (error.getCause() == null ? "" : ": " + error.getCause()) + location
                 + ". A service file is UTF-8 without a byte order mark; each line names a public class whose constructor works without arguments";
     }
 
     /** Maps each entry of the service files, including commented-out entries, to its file. */
-    private static Map<String, URL> declared(ClassLoader loader) {
+    private static Map<String, URL> readServiceFiles(ClassLoader loader) {
         Map<String, URL> declared = new HashMap<>();
         try {
             for (Class<?> service : SERVICES) {
@@ -179,8 +181,8 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                     }
                 }
             }
-        } catch (IOException unreadable) {
-            throw new StartRefused("handlers: a file in META-INF/services cannot be read: " + unreadable);
+        } catch (IOException e) {
+            throw new StartRefused("handlers: a file in META-INF/services cannot be read: " + e);
         }
         declared.remove("");
         return declared;
@@ -193,7 +195,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                 for (Class<?> type = loader.loadClass(name); type != null; type = type.getSuperclass()) {
                     all.add(type.getName());
                 }
-            } catch (ClassNotFoundException | LinkageError comment) {
+            } catch (ClassNotFoundException | LinkageError e) {
                 LOG.debug("A comment in a service file names no class: {}", name);
             }
         }

@@ -23,15 +23,15 @@ public final class RunningParts implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningParts.class);
 
-    private final Duration closeWithin;
+    private final Duration closeTimeout;
 
     /** In pipeline order. */
     private final List<Part> parts;
 
-    /** @param stopWithin the stop timeout of the process; the parts get one second less */
-    public RunningParts(List<Part> parts, Duration stopWithin) {
+    /** @param stopTimeout the stop timeout of the process; the parts get one second less */
+    public RunningParts(List<Part> parts, Duration stopTimeout) {
         this.parts = List.copyOf(parts);
-        this.closeWithin = stopWithin.minusSeconds(1);
+        this.closeTimeout = stopTimeout.minusSeconds(1);
     }
 
     /**
@@ -45,9 +45,9 @@ public final class RunningParts implements AutoCloseable {
                 parts.get(i).start();
             }
             return this;
-        } catch (RuntimeException | Error refused) {
+        } catch (RuntimeException | Error e) {
             close();
-            throw refused;
+            throw e;
         }
     }
 
@@ -64,7 +64,7 @@ public final class RunningParts implements AutoCloseable {
         return parts.stream().allMatch(part -> part.health().isReady());
     }
 
-    Optional<Part> failed() {
+    Optional<Part> firstFailed() {
         return parts.stream()
                 .filter(part -> part.health().state() == Health.State.FAILED)
                 .findFirst();
@@ -78,9 +78,9 @@ public final class RunningParts implements AutoCloseable {
         CompletableFuture<Void> closing =
                 CompletableFuture.runAsync(() -> closeInOrder(open), task -> Daemons.start("tailrace-close", task));
         try {
-            closing.get(closeWithin.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException tooLong) {
-            LOG.error("Parts did not close within {} s and are abandoned: {}", closeWithin.toSeconds(), open);
+            closing.get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            LOG.error("Parts did not close within {} s and are abandoned: {}", closeTimeout.toSeconds(), open);
         } catch (ExecutionException bug) {
             LOG.error("Failed to close the parts", bug.getCause());
         } catch (InterruptedException interrupted) {
@@ -93,8 +93,8 @@ public final class RunningParts implements AutoCloseable {
         for (Part part : parts) {
             try {
                 part.close();
-            } catch (RuntimeException bug) {
-                LOG.error("part={} did not close cleanly", part.name(), bug);
+            } catch (RuntimeException e) {
+                LOG.error("part={} did not close cleanly", part.name(), e);
             }
             open.remove(part.name());
         }

@@ -1,17 +1,17 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
-import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.command.Command.Status;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.command.CommandAdmin.ActionResult;
+import io.tailrace.operations.command.CommandAdmin.Filter;
 import io.tailrace.operations.command.CommandCounts;
-import io.tailrace.operations.command.Commands;
-import io.tailrace.operations.command.Commands.Answer;
-import io.tailrace.operations.command.Commands.Filter;
+import io.tailrace.operations.command.CommandInfo.Status;
 import io.tailrace.operations.upkeep.CommandPurge;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             CommandsVerbs.RescheduleVerb.class,
             CommandsVerbs.RequeueVerb.class,
             CommandsVerbs.PurgeVerb.class,
-            PauseVerbs.PausedCommands.class,
+            PauseVerbs.ListPausedCommands.class,
             PauseVerbs.PauseCommands.class,
             PauseVerbs.ResumeCommands.class
         })
@@ -60,8 +60,8 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            CommandCounts counts = new Commands(source()).counts(Optional.ofNullable(name));
-            output.one(new Row()
+            CommandCounts counts = new CommandAdmin(source()).countDetailed(Optional.ofNullable(name));
+            output.printRow(new OutputRow()
                     .with("pending", counts.pending())
                     .with("due", counts.due())
                     .with("scheduled", counts.scheduled())
@@ -69,7 +69,7 @@ public final class CommandsVerbs extends Verb.Group {
                     .with("completed", counts.completed())
                     .with("dead", counts.dead())
                     .with("cancelled", counts.cancelled()));
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
     }
 
@@ -83,7 +83,7 @@ public final class CommandsVerbs extends Verb.Group {
     static final class ListVerb extends Verb.OnOneSource {
 
         /** In characters. */
-        private static final int MOST_OF_ERROR = 200;
+        private static final int MAX_ERROR_LENGTH = 200;
 
         private static final String DEFAULT_LIMIT = "100";
 
@@ -100,16 +100,16 @@ public final class CommandsVerbs extends Verb.Group {
                 names = "--limit",
                 paramLabel = "<n>",
                 defaultValue = DEFAULT_LIMIT,
-                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most " + Commands.MOST_LISTED
-                        + ").")
+                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most "
+                        + CommandAdmin.MAX_LIST_SIZE + ").")
         private int limit;
 
         @Override
         public Integer call() {
             Filter filter = UsageError.ifInvalid(() -> new Filter(
                     Optional.ofNullable(status), Optional.ofNullable(name), Optional.ofNullable(key), limit));
-            var found = new Commands(source()).list(filter);
-            output.list(
+            var found = new CommandAdmin(source()).list(filter);
+            output.printList(
                     found.stream()
                             .map(command -> row(command).with("error", firstLine(command.lastError())))
                             .toList(),
@@ -117,17 +117,17 @@ public final class CommandsVerbs extends Verb.Group {
             if (found.size() == limit && !output.isJson()) {
                 err().println("only the newest " + limit + " are listed; --limit shows more");
             }
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
 
         /** Shortens an error for the list. {@code commands show} prints the full text. */
         private static String firstLine(String error) {
             String line = error.lines().findFirst().orElse("");
-            return line.length() <= MOST_OF_ERROR ? line : line.substring(0, MOST_OF_ERROR - 1) + "…";
+            return line.length() <= MAX_ERROR_LENGTH ? line : line.substring(0, MAX_ERROR_LENGTH - 1) + "…";
         }
 
-        static Row row(io.tailrace.operations.command.Command command) {
-            return new Row()
+        static OutputRow row(io.tailrace.operations.command.CommandInfo command) {
+            return new OutputRow()
                     .with("id", command.id().toString())
                     .with("name", command.name())
                     .with("key", command.orderingKey())
@@ -153,13 +153,13 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            TailraceConfig read = config.readReaching(Server.POSTGRES);
-            Commands commands = new Commands(read.source());
-            var command = commands.find(id).orElseThrow(() -> new VerbFailed("no command " + id));
-            Row row = ListVerb.row(command)
-                    .with("turn", command.delivery().turn())
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            CommandAdmin commands = new CommandAdmin(loadedConfig.source());
+            var command = commands.find(id).orElseThrow(() -> new VerbFailedException("no command " + id));
+            OutputRow row = ListVerb.row(command)
+                    .with("turn", command.delivery().revision())
                     .with("place", command.delivery().place())
-                    .with("hold", command.delivery().hold())
+                    .with("hold", command.delivery().pausedName())
                     .with("dedupKey", command.dedupKey())
                     .with("createdAt", command.timing().createdAt())
                     .with("firstFailedAt", command.timing().firstFailedAt())
@@ -167,15 +167,17 @@ public final class CommandsVerbs extends Verb.Group {
                     .with("completedAt", command.timing().completedAt())
                     .with("lastError", command.lastError());
             if (payload) {
-                row.with("payload", commands.payload(id, read.redact().secrets().ofCommand(command.name())));
+                row.with(
+                        "payload",
+                        commands.payload(id, loadedConfig.redact().secrets().ofCommand(command.name())));
             }
-            output.one(row);
-            return Exit.DONE;
+            output.printRow(row);
+            return ExitCodes.OK;
         }
     }
 
     /** Base class of verbs that call an SQL function for each command id and print its outcome. */
-    abstract static class ChangeVerb extends Verb.OnOneSource {
+    abstract static class CommandChangeVerb extends Verb.OnOneSource {
 
         @Parameters(paramLabel = "<id>", arity = "1..*", description = "The command ids.")
         private List<UUID> ids;
@@ -183,25 +185,25 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(names = "--dry-run", description = "Roll the change back, and print would-be-ok or the obstacle.")
         private boolean dryRun;
 
-        abstract Answer act(Commands commands, UUID id);
+        abstract ActionResult apply(CommandAdmin commands, UUID id);
 
         @Override
         public Integer call() {
             SourceConfig source = source();
-            Commands commands = dryRun ? Commands.dryRun(source) : new Commands(source);
-            List<Row> rows = new ArrayList<>();
-            int exit = Exit.DONE;
+            CommandAdmin commands = dryRun ? CommandAdmin.dryRun(source) : new CommandAdmin(source);
+            List<OutputRow> rows = new ArrayList<>();
+            int exitCode = ExitCodes.OK;
             for (UUID id : ids) {
-                Answer answer = act(commands, id);
-                rows.add(new Row().with("id", id.toString()).with("outcome", outcome(answer)));
-                exit = answer == Answer.OK ? exit : Exit.FAILED;
+                ActionResult result = apply(commands, id);
+                rows.add(new OutputRow().with("id", id.toString()).with("outcome", outcome(result)));
+                exitCode = result == ActionResult.OK ? exitCode : ExitCodes.FAILED;
             }
-            output.list(rows, "");
-            return exit;
+            output.printList(rows, "");
+            return exitCode;
         }
 
-        private String outcome(Answer answer) {
-            return dryRun && answer == Answer.OK ? "would-be-ok" : answer.text();
+        private String outcome(ActionResult result) {
+            return dryRun && result == ActionResult.OK ? "would-be-ok" : result.text();
         }
     }
 
@@ -209,10 +211,10 @@ public final class CommandsVerbs extends Verb.Group {
             name = "cancel",
             description = "Cancel pending commands. A running command is unchanged, and its outcome is \"running\".",
             footer = {"  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001"})
-    static final class CancelVerb extends ChangeVerb {
+    static final class CancelVerb extends CommandChangeVerb {
 
         @Override
-        Answer act(Commands commands, UUID id) {
+        ActionResult apply(CommandAdmin commands, UUID id) {
             return commands.cancel(id);
         }
     }
@@ -221,10 +223,10 @@ public final class CommandsVerbs extends Verb.Group {
             name = "run-now",
             description = "Make pending commands due now.",
             footer = {"  tailrace commands run-now 0190b7a0-0000-7000-8000-000000000001"})
-    static final class RunNowVerb extends ChangeVerb {
+    static final class RunNowVerb extends CommandChangeVerb {
 
         @Override
-        Answer act(Commands commands, UUID id) {
+        ActionResult apply(CommandAdmin commands, UUID id) {
             return commands.runNow(id);
         }
     }
@@ -235,7 +237,7 @@ public final class CommandsVerbs extends Verb.Group {
             footer = {
                 "  tailrace commands reschedule 0190b7a0-0000-7000-8000-000000000001 --at 2030-01-01T09:00:00+01:00"
             })
-    static final class RescheduleVerb extends ChangeVerb {
+    static final class RescheduleVerb extends CommandChangeVerb {
 
         @Option(
                 names = "--at",
@@ -246,7 +248,7 @@ public final class CommandsVerbs extends Verb.Group {
         private OffsetDateTime at;
 
         @Override
-        Answer act(Commands commands, UUID id) {
+        ActionResult apply(CommandAdmin commands, UUID id) {
             return commands.reschedule(id, at);
         }
     }
@@ -255,10 +257,10 @@ public final class CommandsVerbs extends Verb.Group {
             name = "requeue",
             description = "Make dead commands pending again and reset their attempts, as `dlq replay` does.",
             footer = {"  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
-    static final class RequeueVerb extends ChangeVerb {
+    static final class RequeueVerb extends CommandChangeVerb {
 
         @Override
-        Answer act(Commands commands, UUID id) {
+        ActionResult apply(CommandAdmin commands, UUID id) {
             return commands.requeue(id);
         }
     }
@@ -279,7 +281,7 @@ public final class CommandsVerbs extends Verb.Group {
                 names = "--older-than",
                 required = true,
                 paramLabel = "<time>",
-                converter = Hours.class,
+                converter = AgeConverter.class,
                 description = "Minimum time since the command finished, such as 24h or 7d; at least 1h.")
         private Duration age;
 
@@ -291,20 +293,20 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            if (age.compareTo(CommandPurge.LEAST_AGE) < 0) {
+            if (age.compareTo(CommandPurge.MIN_AGE) < 0) {
                 throw new UsageError("--older-than must be 1h or more");
             }
-            long rows = new CommandPurge(config.readReaching(Server.POSTGRES))
+            long rows = new CommandPurge(config.readAndProbe(ServerProbe.POSTGRES))
                     .purge(Optional.ofNullable(name), age, dryRun)
                     .orElseThrow(
-                            () -> new VerbFailed(
+                            () -> new VerbFailedException(
                                     "the engine has not confirmed that it captured the latest rows, so nothing was deleted; see tailrace status"));
-            output.one(new Row().with(dryRun ? "wouldDelete" : "deleted", rows));
-            return Exit.DONE;
+            output.printRow(new OutputRow().with(dryRun ? "wouldDelete" : "deleted", rows));
+            return ExitCodes.OK;
         }
 
         /** Parses an age such as {@code 36h} or {@code 2d}. */
-        static final class Hours implements CommandLine.ITypeConverter<Duration> {
+        static final class AgeConverter implements CommandLine.ITypeConverter<Duration> {
             @Override
             public Duration convert(String text) {
                 if (!text.matches("[0-9]{1,6}[hd]")) {

@@ -1,12 +1,12 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.broker.KafkaCheck;
+import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.ConfigRefused;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
-import io.tailrace.cli.runtime.PartName;
-import io.tailrace.cli.runtime.StartChecks;
+import io.tailrace.cli.config.InvalidConfigException;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.runtime.OfflineStartChecks;
+import io.tailrace.cli.runtime.PartType;
 import io.tailrace.contract.config.ConfigReference;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
@@ -51,36 +51,36 @@ public final class ConfigVerbs extends Verb.Group {
         public Integer call() {
             Path file = config.file();
             try {
-                StartChecks checks = new StartChecks(file);
-                TailraceConfig read = checks.config();
+                OfflineStartChecks checks = new OfflineStartChecks(file);
+                TailraceConfig loadedConfig = checks.config();
                 List<String> warnings = new ArrayList<>(
-                        checks.require(PartName.named(parts), !fileOnly).warnings());
-                warnings.addAll(KafkaCheck.warnings(read.kafka()));
+                        checks.verify(PartType.parse(parts), !fileOnly).warnings());
+                warnings.addAll(KafkaPropertiesValidator.warnings(loadedConfig.kafka()));
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {
-                    output.json(List.of());
+                    output.printJson(List.of());
                 } else {
                     out().println("%s is good: namespace %s, %s"
                             .formatted(
                                     file,
-                                    read.namespace(),
-                                    read.eachSource().stream()
-                                            .map(one -> "source %s, slot and publication %s"
-                                                    .formatted(one.ceSource(), one.slot()))
+                                    loadedConfig.namespace(),
+                                    loadedConfig.eachSource().stream()
+                                            .map(singleSource -> "source %s, slot and publication %s"
+                                                    .formatted(singleSource.ceSource(), singleSource.slot()))
                                             .collect(Collectors.joining("; "))));
                 }
-                return Exit.DONE;
-            } catch (ConfigRefused refused) {
-                if (!output.isJson() || refused.problems().isEmpty()) {
-                    throw refused;
+                return ExitCodes.OK;
+            } catch (InvalidConfigException e) {
+                if (!output.isJson() || e.problems().isEmpty()) {
+                    throw e;
                 }
-                output.list(refused.problems().stream().map(CheckVerb::row).toList(), "");
-                return Exit.REFUSED;
+                output.printList(e.problems().stream().map(CheckVerb::row).toList(), "");
+                return ExitCodes.REFUSED;
             }
         }
 
-        private static Row row(Problem problem) {
-            return new Row()
+        private static OutputRow row(Problem problem) {
+            return new OutputRow()
                     .with("key", problem.key())
                     .with("line", problem.line().isPresent() ? problem.line().getAsInt() : null)
                     .with("message", problem.message());
@@ -96,7 +96,7 @@ public final class ConfigVerbs extends Verb.Group {
         public Integer call() {
             PrintWriter out = out();
             out.print(ConfigReference.markdown());
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
     }
 }

@@ -1,18 +1,18 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.OneSourceOption;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.config.SomeSourcesOption;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.config.SingleSourceOption;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.postgres.ConnectFailure;
-import io.tailrace.postgres.Purpose;
+import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Difference;
 import io.tailrace.schema.Grants;
@@ -52,51 +52,55 @@ public final class DbVerbs extends Verb.Group {
     static final class MigrateVerb extends Verb {
 
         @Mixin
-        private final SomeSourcesOption config = new SomeSourcesOption();
+        private final MultiSourceOption config = new MultiSourceOption();
 
         @Mixin
         private final InstallOptions schema = new InstallOptions();
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig read = config.readReaching(Server.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
             PrintWriter out = out();
-            int exit = Exit.DONE;
-            for (TailraceConfig one : read.eachSource()) {
-                String prefix = read.sources().size() == 1 ? "" : one.source().name() + ": ";
+            int exitCode = ExitCodes.OK;
+            for (TailraceConfig singleSource : loadedConfig.eachSource()) {
+                String prefix = loadedConfig.sources().size() == 1
+                        ? ""
+                        : singleSource.source().name() + ": ";
                 try {
-                    exit = Math.max(exit, migrate(one, prefix, out));
-                } catch (StartRefused refused) {
+                    exitCode = Math.max(exitCode, migrate(singleSource, prefix, out));
+                } catch (StartRefused e) {
                     if (prefix.isEmpty()) {
-                        throw refused;
+                        throw e;
                     }
                     // The databases are independent, so continue with the next one.
-                    err().println("Refused: " + prefix + refused.getMessage());
-                    exit = Exit.REFUSED;
+                    err().println("Refused: " + prefix + e.getMessage());
+                    exitCode = ExitCodes.REFUSED;
                 }
             }
-            return exit;
+            return exitCode;
         }
 
-        private int migrate(TailraceConfig one, String prefix, PrintWriter out) throws SQLException {
+        private int migrate(TailraceConfig singleSource, String prefix, PrintWriter out) throws SQLException {
             PrintWriter err = err();
             boolean started;
             try (Connection connection =
-                    Sessions.of(one.source(), Purpose.SCHEMA).open()) {
-                Ownership ownership = Ownership.of(one.namespace(), one.source().name());
+                    Sessions.of(singleSource.source(), SessionPurpose.SCHEMA).open()) {
+                Ownership ownership = Ownership.of(
+                        singleSource.namespace(), singleSource.source().name());
                 MigrationReport report = Schema.migrate(
                         connection,
-                        one.source().tables(),
+                        singleSource.source().tables(),
                         schema.scope(),
                         ownership,
                         schema.grants(),
                         line -> err.println(prefix + line));
                 if (schema.scope() == Scope.ALL) {
-                    Schema.presetRecordLimit(connection, one.source().tables(), recordLimit(one));
+                    Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit(singleSource));
                 }
                 report.done().forEach(line -> out.println(prefix + line));
                 boolean partitioned = schema.partitionsOutbox()
-                        && Schema.partitionOutbox(connection, one.source().tables(), ownership);
+                        && Schema.partitionOutbox(
+                                connection, singleSource.source().tables(), ownership);
                 if (partitioned) {
                     out.println(
                             prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
@@ -105,22 +109,22 @@ public final class DbVerbs extends Verb.Group {
                     out.println(prefix + "the database is up to date");
                 }
                 report.notes().forEach(note -> err.println("note: " + prefix + note));
-                if (schema.scope() == Scope.ALL && one.outbox().mode() == OutboxMode.TABLE) {
-                    Schema.messageNotice(connection, one.source().tables())
+                if (schema.scope() == Scope.ALL && singleSource.outbox().mode() == OutboxMode.TABLE) {
+                    Schema.messageNotice(connection, singleSource.source().tables())
                             .ifPresent(note -> err.println("note: " + prefix + note));
                 }
                 started = schema.scope() == Scope.ALL
-                        && Schema.source(connection, one.source().tables())
+                        && Schema.source(connection, singleSource.source().tables())
                                 .filter(Source::started)
                                 .isPresent();
             }
             if (!started) {
-                return Exit.DONE; // No position is stored yet to compare with the slot.
+                return ExitCodes.OK; // No position is stored yet to compare with the slot.
             }
-            List<String> refusals = engineRefusals(config, one, err);
+            List<String> refusals = engineRefusals(config, singleSource, err);
             refusals.forEach(refusal ->
                     err.println(prefix + "The schema is up to date, but the engine would refuse to start: " + refusal));
-            return refusals.isEmpty() ? Exit.DONE : Exit.FAILED;
+            return refusals.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
     }
 
@@ -131,24 +135,25 @@ public final class DbVerbs extends Verb.Group {
     static final class ScriptVerb extends Verb {
 
         @Mixin
-        private final OneSourceOption config = new OneSourceOption();
+        private final SingleSourceOption config = new SingleSourceOption();
 
         @Mixin
         private final InstallOptions schema = new InstallOptions();
 
         @Override
         public Integer call() {
-            TailraceConfig read = config.read();
+            TailraceConfig loadedConfig = config.read();
             PrintWriter out = out();
-            Ownership ownership = Ownership.of(read.namespace(), read.source().name());
-            out.print(Schema.script(read.source().tables(), schema.scope(), ownership, schema.grants()));
+            Ownership ownership =
+                    Ownership.of(loadedConfig.namespace(), loadedConfig.source().name());
+            out.print(Schema.script(loadedConfig.source().tables(), schema.scope(), ownership, schema.grants()));
             if (schema.scope() == Scope.ALL) {
-                out.print(Schema.recordLimitScript(read.source().tables(), recordLimit(read)));
+                out.print(Schema.recordLimitScript(loadedConfig.source().tables(), recordLimit(loadedConfig)));
             }
             if (schema.partitionsOutbox()) {
-                out.print(Schema.partitionScript(read.source().tables(), ownership));
+                out.print(Schema.partitionScript(loadedConfig.source().tables(), ownership));
             }
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
     }
 
@@ -165,37 +170,38 @@ public final class DbVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig read = config.readReaching(Server.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
             List<Difference> differences;
             try (Connection connection =
-                    Sessions.of(read.source(), Purpose.SCHEMA).open()) {
-                differences = Schema.differences(connection, read.source().tables(), schema.scope());
+                    Sessions.of(loadedConfig.source(), SessionPurpose.SCHEMA).open()) {
+                differences =
+                        Schema.differences(connection, loadedConfig.source().tables(), schema.scope());
                 if (differences.isEmpty() && schema.scope() == Scope.ALL) {
-                    Schema.notices(connection, read.source().tables())
+                    Schema.notices(connection, loadedConfig.source().tables())
                             .forEach(notice -> err().println("Notice: " + notice));
-                    if (read.outbox().mode() == OutboxMode.TABLE) {
-                        Schema.messageNotice(connection, read.source().tables())
+                    if (loadedConfig.outbox().mode() == OutboxMode.TABLE) {
+                        Schema.messageNotice(connection, loadedConfig.source().tables())
                                 .ifPresent(notice -> err().println("Notice: " + notice));
                     }
                 }
             }
-            List<Row> rows =
+            List<OutputRow> rows =
                     new ArrayList<>(differences.stream().map(CheckVerb::row).toList());
             if (schema.scope() == Scope.ALL) {
-                engineRefusals(config, read, err())
-                        .forEach(refusal -> rows.add(new Row()
+                engineRefusals(config, loadedConfig, err())
+                        .forEach(refusal -> rows.add(new OutputRow()
                                 .with("where", "engine")
                                 .with("what", "start")
                                 .with("expected", "possible")
                                 .with("actual", "refused")
                                 .with("fix", refusal)));
             }
-            output.list(rows, "the database matches this release");
-            return rows.isEmpty() ? Exit.DONE : Exit.FAILED;
+            output.printList(rows, "the database matches this release");
+            return rows.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
 
-        private static Row row(Difference difference) {
-            return new Row()
+        private static OutputRow row(Difference difference) {
+            return new OutputRow()
                     .with("where", difference.where())
                     .with("what", difference.what())
                     .with("expected", difference.expected())
@@ -207,7 +213,7 @@ public final class DbVerbs extends Verb.Group {
     /** Options that select the part of the schema and the roles to grant access to. */
     static class SchemaOptions {
 
-        enum Part {
+        enum SchemaPart {
             INBOX
         }
 
@@ -216,7 +222,7 @@ public final class DbVerbs extends Verb.Group {
                 paramLabel = "<part>",
                 description =
                         "inbox: only the objects that a handler's own database needs, without publication and slot.")
-        private @Nullable Part only;
+        private @Nullable SchemaPart only;
 
         @Option(
                 names = "--grant-to",
@@ -234,11 +240,11 @@ public final class DbVerbs extends Verb.Group {
         private String writers = "";
 
         Scope scope() {
-            return only == Part.INBOX ? Scope.INBOX : Scope.ALL;
+            return only == SchemaPart.INBOX ? Scope.INBOX : Scope.ALL;
         }
 
         Grants grants() {
-            return new Grants(ConfigOption.items(roles), ConfigOption.items(writers));
+            return new Grants(ConfigOption.splitList(roles), ConfigOption.splitList(writers));
         }
     }
 
@@ -259,13 +265,14 @@ public final class DbVerbs extends Verb.Group {
      * Returns the reasons why an engine would not start. Prints a note if checks are skipped because Kafka is
      * unreachable or the connection uses a pooler.
      */
-    private static List<String> engineRefusals(ConfigOption file, TailraceConfig config, PrintWriter err)
+    private static List<String> engineRefusals(ConfigOption configOption, TailraceConfig config, PrintWriter err)
             throws SQLException {
         EngineOperations engine = new EngineOperations(config);
-        Optional<String> noKafka = file.problem(Server.KAFKA, config);
-        noKafka.ifPresent(why -> err.println("note: the slot is not compared with the position in Kafka: " + why));
+        Optional<String> kafkaProblem = configOption.probe(ServerProbe.KAFKA, config);
+        kafkaProblem.ifPresent(
+                reason -> err.println("note: the slot is not compared with the position in Kafka: " + reason));
         try {
-            return noKafka.isPresent() ? engine.refusalsWithoutPosition() : engine.refusals();
+            return kafkaProblem.isPresent() ? engine.refusalsWithoutPosition() : engine.refusals();
         } catch (ConnectFailure failure) {
             if (!failure.isPooler()) {
                 throw failure;
@@ -276,6 +283,6 @@ public final class DbVerbs extends Verb.Group {
     }
 
     private static int recordLimit(TailraceConfig config) {
-        return RawProducer.largestRecord(config.kafka(), config.topics().maxMessageBytes());
+        return RawProducer.maxRecordBytes(config.kafka(), config.topics().maxMessageBytes());
     }
 }

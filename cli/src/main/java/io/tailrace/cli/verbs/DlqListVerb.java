@@ -1,17 +1,17 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.config.SomeSourcesOption;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetters;
-import io.tailrace.operations.deadletter.DeadLetters.Page;
-import io.tailrace.operations.deadletter.Halt;
-import io.tailrace.operations.deadletter.Halts;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Page;
+import io.tailrace.operations.deadletter.StoppedKey;
+import io.tailrace.operations.deadletter.StoppedKeys;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,10 +37,10 @@ import picocli.CommandLine.Option;
 final class DlqListVerb extends Verb.WithOutput {
 
     @Mixin
-    private final SomeSourcesOption config = new SomeSourcesOption();
+    private final MultiSourceOption config = new MultiSourceOption();
 
     @Mixin
-    private final DeadLetterSelection selection = new DeadLetterSelection();
+    private final DeadLetterFilterOptions selection = new DeadLetterFilterOptions();
 
     @Option(
             names = "--after",
@@ -50,56 +50,56 @@ final class DlqListVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        var asked = selection.selection();
-        if (after != null && !selection.isOfOne()) {
+        var requested = selection.selection();
+        if (after != null && !selection.isSingleChannel()) {
             throw new UsageError("--after requires a single channel: select one with --channel");
         }
-        TailraceConfig read = config.readReaching(Server.KAFKA);
-        List<String> of = selection.of(read);
-        var selected = asked.ofSources(config.limitedTo(read));
-        DeadLetters deadLetters = new DeadLetters(read);
-        Map<DeadLetter, Optional<Halt>> listed = new LinkedHashMap<>();
-        List<String> more = new ArrayList<>();
-        for (String x : of) {
+        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+        List<String> channels = selection.channels(loadedConfig);
+        var selected = requested.withSources(config.sourceFilter(loadedConfig));
+        DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
+        Map<DeadLetter, Optional<StoppedKey>> listed = new LinkedHashMap<>();
+        List<String> nextPages = new ArrayList<>();
+        for (String channel : channels) {
             Page page = UsageError.ifInvalid(() -> deadLetters.page(
-                    x, selected.limitedTo(Integer.MAX_VALUE), Optional.ofNullable(after), selected.limit()));
+                    channel, selected.withLimit(Integer.MAX_VALUE), Optional.ofNullable(after), selected.limit()));
             List<DeadLetter> letters = page.letters();
-            Halts halts = deadLetters.halts(letters);
-            letters.forEach(letter -> listed.put(letter, halts.at(letter)));
-            tell(output, halts);
-            page.next().ifPresent(next -> more.add("--channel %s --after %s".formatted(x, next)));
+            StoppedKeys stoppedKeys = deadLetters.findStoppedKeys(letters);
+            letters.forEach(letter -> listed.put(letter, stoppedKeys.get(letter)));
+            warnIfIncomplete(output, stoppedKeys);
+            page.next().ifPresent(next -> nextPages.add("--channel %s --after %s".formatted(channel, next)));
         }
         boolean withLetterIds = output.isJson()
                 || listed.keySet().stream().anyMatch(letter -> !letter.key().equals(letter.rowId()));
 
-        List<Row> rows = new ArrayList<>();
-        listed.forEach((letter, halt) -> rows.add(row(letter, halt, output.isJson(), withLetterIds)));
-        output.list(rows, "no dead letters");
-        more.forEach(next -> output.err().println("there are more: " + next));
-        return Exit.DONE;
+        List<OutputRow> rows = new ArrayList<>();
+        listed.forEach((letter, stoppedKey) -> rows.add(row(letter, stoppedKey, output.isJson(), withLetterIds)));
+        output.printList(rows, "no dead letters");
+        nextPages.forEach(next -> output.err().println("there are more: " + next));
+        return ExitCodes.OK;
     }
 
     /** Without this warning, an empty "halts" cell would suggest that the key is not stopped. */
-    static void tell(Output output, Halts halts) {
-        if (!halts.isComplete()) {
+    static void warnIfIncomplete(ResultPrinter output, StoppedKeys stoppedKeys) {
+        if (!stoppedKeys.isComplete()) {
             output.err()
                     .println(
                             "some waiting rows or tables could not be read: more keys may be stopped than \"halts\" shows");
         }
     }
 
-    static Row row(DeadLetter letter, Optional<Halt> halt, boolean whole, boolean withLetterId) {
+    static OutputRow row(DeadLetter letter, Optional<StoppedKey> stoppedKey, boolean detailed, boolean withLetterId) {
 
-        Row row = new Row()
-                .with("of", letter.x())
+        OutputRow row = new OutputRow()
+                .with("of", letter.channel())
                 .with("id", letter.rowId())
                 .with("name", letter.name())
                 .with("key", letter.orderingKey())
                 .with("reason", letter.reason())
                 .with("attempts", letter.attempts())
-                .with("halts", halt.map(Halt::waiting))
+                .with("halts", stoppedKey.map(StoppedKey::blockedRows))
                 .with("failed", letter.failedAt().map(Object::toString));
-        if (whole) {
+        if (detailed) {
             row.with("firstFailed", letter.firstFailedAt().map(Object::toString))
                     .with("errorClass", letter.errorClass())
                     .with("replays", letter.replayCount())

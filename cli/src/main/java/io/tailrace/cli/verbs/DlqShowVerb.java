@@ -1,23 +1,23 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
-import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
-import io.tailrace.contract.redact.Veil;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetters;
-import io.tailrace.operations.deadletter.Halt;
-import io.tailrace.operations.deadletter.Halts;
-import io.tailrace.operations.deadletter.Selection;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.StoppedKey;
+import io.tailrace.operations.deadletter.StoppedKeys;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
 final class DlqShowVerb extends Verb.WithOutput {
 
     /** Headers that contain epoch milliseconds. */
-    private static final Set<String> INSTANTS =
+    private static final Set<String> TIMESTAMP_HEADERS =
             Set.of(HeaderName.NOT_BEFORE.key(), HeaderName.FAILED_AT.key(), HeaderName.FIRST_FAILED_AT.key());
 
     @Mixin
@@ -62,44 +62,50 @@ final class DlqShowVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        TailraceConfig read = config.readReaching(Server.KAFKA);
-        DeadLetters deadLetters = new DeadLetters(read);
+        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+        DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
         List<DeadLetter> found = new ArrayList<>();
-        for (String x : DeadLetterSelection.everyX(read)) {
-            found.addAll(deadLetters.list(x, Selection.ofRows(Set.of(rowId))));
+        for (String channel : DeadLetterFilterOptions.allChannels(loadedConfig)) {
+            found.addAll(deadLetters.list(channel, DeadLetterFilter.ofRows(Set.of(rowId))));
         }
         if (found.isEmpty()) {
-            throw new VerbFailed("no dead letter of row " + rowId);
+            throw new VerbFailedException("no dead letter of row " + rowId);
         }
         for (DeadLetter letter : found) {
             // Query each separately, because several subscriptions may have a dead letter for the same event.
-            Halts halts = deadLetters.halts(List.of(letter));
-            output.one(row(
-                    letter, halts.at(letter), secretsOf(letter, read.redact().secrets())));
-            DlqListVerb.tell(output, halts);
+            StoppedKeys stoppedKeys = deadLetters.findStoppedKeys(List.of(letter));
+            output.printRow(row(
+                    letter,
+                    stoppedKeys.get(letter),
+                    secretsOf(letter, loadedConfig.redact().secrets())));
+            DlqListVerb.warnIfIncomplete(output, stoppedKeys);
         }
-        return Exit.DONE;
+        return ExitCodes.OK;
     }
 
     /** Returns the paths to redact. The dead letter may have been written before they were configured. */
     private static SecretPaths secretsOf(DeadLetter letter, Secrets secrets) {
-        return letter.x().equals(Topics.COMMANDS) ? secrets.ofCommand(letter.name()) : secrets.ofEvent(letter.name());
+        return letter.channel().equals(Topics.COMMANDS)
+                ? secrets.ofCommand(letter.name())
+                : secrets.ofEvent(letter.name());
     }
 
-    private Row row(DeadLetter letter, Optional<Halt> halt, SecretPaths secrets) {
-        Headers headers = secrets.cut(letter.headers());
-        Row row = DlqListVerb.row(letter, halt, true, true)
+    private OutputRow row(DeadLetter letter, Optional<StoppedKey> stoppedKey, SecretPaths secrets) {
+        Headers headers = secrets.redact(letter.headers());
+        OutputRow row = DlqListVerb.row(letter, stoppedKey, true, true)
                 .with("payload", letter.payload().name().toLowerCase(Locale.ROOT));
         if (output.isJson()) {
             row.with("headers", headers(headers));
         } else {
-            headers.entries().forEach(entry -> row.with(entry.key(), readable(entry)));
+            headers.entries().forEach(entry -> row.with(entry.key(), formatHeader(entry)));
         }
         if (payload && letter.payload() == DeadLetter.Payload.INLINE) {
             String type = headers.text(HeaderName.CONTENT_TYPE).orElse(null);
             row.with(
                     "value",
-                    secrets.cut(letter.value(), type).map(DlqShowVerb::text).orElse(Veil.HIDDEN));
+                    secrets.redact(letter.value(), type)
+                            .map(DlqShowVerb::formatPayload)
+                            .orElse(SecretMask.REDACTED));
         }
         return row;
     }
@@ -116,22 +122,22 @@ final class DlqShowVerb extends Verb.WithOutput {
     }
 
     /** Returns the header value, with the ISO 8601 form added for timestamps. */
-    private static @Nullable String readable(Headers.Entry entry) {
+    private static @Nullable String formatHeader(Headers.Entry entry) {
         String value = value(entry);
-        if (value == null || !INSTANTS.contains(entry.key()) || !value.matches("\\d{1,15}")) {
+        if (value == null || !TIMESTAMP_HEADERS.contains(entry.key()) || !value.matches("\\d{1,15}")) {
             return value;
         }
         return "%s (%s)".formatted(Instant.ofEpochMilli(Long.parseLong(value)), value);
     }
 
     /** Decodes UTF-8. Other bytes are shown as {@code \x} followed by hex digits. */
-    private static String text(Bytes value) {
+    private static String formatPayload(Bytes value) {
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(value.array()))
                     .toString();
-        } catch (CharacterCodingException binary) {
+        } catch (CharacterCodingException e) {
             return "\\x" + HexFormat.of().formatHex(value.array());
         }
     }

@@ -1,17 +1,17 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.config.SomeSourcesOption;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
-import io.tailrace.operations.deadletter.DeadLetters;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
-import io.tailrace.operations.deadletter.Replay.Ending;
+import io.tailrace.operations.deadletter.Replay.Completion;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import io.tailrace.operations.deadletter.Selection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -59,10 +59,10 @@ public final class DlqVerbs extends Verb.Group {
                 "\"newer\" counts the newer rows of the key that were delivered; a plus marks a lower bound.",
                 "--since and --until refer to the last failure."
             })
-    static final class ReplayVerb extends ChangeVerb {
+    static final class ReplayVerb extends DeadLetterChangeVerb {
 
         @Mixin
-        private final DeadLetterSelection selection = new DeadLetterSelection();
+        private final DeadLetterFilterOptions selection = new DeadLetterFilterOptions();
 
         @Option(names = "--all", description = "Replay all dead letters. Required if no filter is given.")
         private boolean all;
@@ -77,19 +77,21 @@ public final class DlqVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            Selection asked = selection.selection();
-            if (selection.isEverything() && !all && !dryRun) {
+            DeadLetterFilter requested = selection.selection();
+            if (selection.isUnfiltered() && !all && !dryRun) {
                 throw new UsageError(
                         "select dead letters with --id, --reason, --name, --key, --since, --until or --limit, or use --all");
             }
-            TailraceConfig read = selection.mayBeOfCommands()
-                    ? config.readReaching(Server.KAFKA, Server.POSTGRES)
-                    : config.readReaching(Server.KAFKA);
-            List<String> of = selection.of(read);
-            Selection selected = asked.ofSources(config.limitedTo(read));
-            DeadLetters deadLetters = new DeadLetters(read);
-            Replay.Order order = new Replay.Order(UUID.randomUUID().toString(), operator.by, dryRun, strict);
-            return onChannels(of, "no dead letters to replay", channel -> deadLetters.replay(channel, selected, order));
+            TailraceConfig loadedConfig = selection.mayIncludeCommands()
+                    ? config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES)
+                    : config.readAndProbe(ServerProbe.KAFKA);
+            List<String> channels = selection.channels(loadedConfig);
+            DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
+            DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
+            Replay.OperatorRequest request =
+                    new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict);
+            return applyToChannels(
+                    channels, "no dead letters to replay", channel -> deadLetters.replay(channel, selected, request));
         }
     }
 
@@ -112,14 +114,14 @@ public final class DlqVerbs extends Verb.Group {
                 "The \"halts\" column of `tailrace dlq list` shows how many rows wait behind a dead letter.",
                 "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             })
-    static final class SkipVerb extends NamedLetters {
+    static final class SkipVerb extends SelectByIdOrTimeVerb {
 
         @Override
         public Integer call() {
-            check();
+            requireSelection();
             // Skipping an event needs only Kafka. Other channels connect to their database on demand.
-            TailraceConfig read = config.readReaching(Server.KAFKA);
-            return each(read, "no dead letters to skip", new DeadLetters(read)::skip);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+            return applyToSelected(loadedConfig, "no dead letters to skip", new DeadLetterAdmin(loadedConfig)::skip);
         }
     }
 
@@ -135,18 +137,19 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --dry-run",
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted again'"
             })
-    static final class DiscardVerb extends NamedLetters {
+    static final class DiscardVerb extends SelectByIdOrTimeVerb {
 
         @Override
         public Integer call() {
-            check();
-            TailraceConfig read = config.readReaching(Server.KAFKA, Server.POSTGRES);
-            return each(read, "no dead letters to discard", new DeadLetters(read)::discard);
+            requireSelection();
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            return applyToSelected(
+                    loadedConfig, "no dead letters to discard", new DeadLetterAdmin(loadedConfig)::discard);
         }
     }
 
     /** Base class of verbs that select dead letters by id or by failure time. */
-    abstract static class NamedLetters extends ChangeVerb {
+    abstract static class SelectByIdOrTimeVerb extends DeadLetterChangeVerb {
 
         @Parameters(
                 paramLabel = "<row id>",
@@ -155,37 +158,37 @@ public final class DlqVerbs extends Verb.Group {
         private List<String> rowIds = List.of();
 
         @Mixin
-        private final WindowOptions times = new WindowOptions();
+        private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
         @Mixin
         private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
         /** Refuses a command line that selects nothing, before any server is contacted. */
-        void check() {
-            if (times.window().equals(TimeWindow.ALWAYS) && rowIds.isEmpty()) {
+        void requireSelection() {
+            if (windowOptions.window().equals(TimeWindow.UNBOUNDED) && rowIds.isEmpty()) {
                 throw new UsageError("select dead letters with '<row id>', --since or --until");
             }
         }
 
         /** An action on the selected dead letters of one channel. */
-        interface Act {
-            Replay.Report to(String x, Selection selected, Replay.Order order);
+        interface ChannelAction {
+            Replay.ActionReport apply(String channel, DeadLetterFilter selected, Replay.OperatorRequest request);
         }
 
         /**
          * Applies the action to all channels and prints the outcomes. An id that was not processed makes the verb fail.
          *
-         * @param nothing printed if no dead letter matches
+         * @param emptyMessage printed if no dead letter matches
          * @return the exit code
          */
-        int each(TailraceConfig read, String nothing, Act act) {
-            Selection selected = Selection.ofRows(new LinkedHashSet<>(rowIds))
-                    .ofSources(config.limitedTo(read))
-                    .failedIn(times.window());
-            Replay.Order order = operator.order(dryRun);
+        int applyToSelected(TailraceConfig loadedConfig, String emptyMessage, ChannelAction action) {
+            DeadLetterFilter selected = DeadLetterFilter.ofRows(new LinkedHashSet<>(rowIds))
+                    .withSources(config.sourceFilter(loadedConfig))
+                    .failedIn(windowOptions.window());
+            Replay.OperatorRequest request = operator.toRequest(dryRun);
             Set<String> missing = new LinkedHashSet<>(rowIds);
-            int exit = onChannels(DeadLetterSelection.everyX(read), nothing, channel -> {
-                Replay.Report report = act.to(channel, selected, order);
+            int exitCode = applyToChannels(DeadLetterFilterOptions.allChannels(loadedConfig), emptyMessage, channel -> {
+                Replay.ActionReport report = action.apply(channel, selected, request);
                 report.rows().forEach(row -> {
                     missing.remove(row.letter().rowId());
                     missing.remove(row.letter().letterId());
@@ -194,78 +197,80 @@ public final class DlqVerbs extends Verb.Group {
             });
             for (String rowId : missing) {
                 err().println("no dead letter of row " + rowId + " was processed");
-                exit = Exit.FAILED;
+                exitCode = ExitCodes.FAILED;
             }
-            return exit;
+            return exitCode;
         }
     }
 
     /** Base class of verbs that change dead letters and print the outcome of each. */
-    abstract static class ChangeVerb extends Verb.WithOutput {
+    abstract static class DeadLetterChangeVerb extends Verb.WithOutput {
 
         @Mixin
-        final SomeSourcesOption config = new SomeSourcesOption();
+        final MultiSourceOption config = new MultiSourceOption();
 
         @Option(names = "--dry-run", description = "Print the expected outcomes without changing anything.")
         boolean dryRun;
 
         /** Runs the action on each channel. If it throws, the outcomes of earlier channels are still listed. */
-        final int onChannels(List<String> channels, String nothing, Function<String, Replay.Report> action) {
-            List<Row> rows = new ArrayList<>();
-            int exit = Exit.DONE;
+        final int applyToChannels(
+                List<String> channels, String emptyMessage, Function<String, Replay.ActionReport> action) {
+            List<OutputRow> rows = new ArrayList<>();
+            int exitCode = ExitCodes.OK;
             try {
                 for (String channel : channels) {
-                    Replay.Report report = action.apply(channel);
+                    Replay.ActionReport report = action.apply(channel);
                     report.rows().forEach(row -> rows.add(row(row)));
-                    exit = Math.max(exit, tell(channel, report));
+                    exitCode = Math.max(exitCode, printSummary(channel, report));
                 }
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 if (!rows.isEmpty()) {
-                    output.list(rows, "");
+                    output.printList(rows, "");
                 }
-                throw failed;
+                throw e;
             }
-            output.list(rows, nothing);
-            return exit;
+            output.printList(rows, emptyMessage);
+            return exitCode;
         }
 
-        private int tell(String x, Replay.Report report) {
-            if (report.ending() == Ending.FENCED) {
+        private int printSummary(String channel, Replay.ActionReport report) {
+            if (report.completion() == Completion.FENCED) {
                 err().println(
                                 ("Another operator took over the dead letters of %s: %d rows were processed here, and %d are left to that "
                                                 + "operator. No row is processed twice.")
-                                        .formatted(x, report.rows().size(), report.remaining()));
-                return Exit.FAILED;
+                                        .formatted(channel, report.rows().size(), report.remaining()));
+                return ExitCodes.FAILED;
             }
-            if (report.ending() == Ending.FAILED) {
+            if (report.completion() == Completion.FAILED) {
                 err().println(
                                 ("%s: %s (listed below), then the operation failed: %s. The outcome of the other %d rows is unknown. Run "
                                                 + "it again: no row is processed twice.")
-                                        .formatted(x, counts(report), report.because(), report.remaining()));
-                return Exit.FAILED;
+                                        .formatted(
+                                                channel, formatCounts(report), report.because(), report.remaining()));
+                return ExitCodes.FAILED;
             }
             if (!report.rows().isEmpty()) {
-                err().println("%s: %s".formatted(x, counts(report))
-                        + (report.order().dryRun() ? "; nothing was written" : ""));
+                err().println("%s: %s".formatted(channel, formatCounts(report))
+                        + (report.request().dryRun() ? "; nothing was written" : ""));
             }
-            return report.isDone() ? Exit.DONE : Exit.FAILED;
+            return report.isDone() ? ExitCodes.OK : ExitCodes.FAILED;
         }
 
-        private static String counts(Replay.Report report) {
+        private static String formatCounts(Replay.ActionReport report) {
             return Arrays.stream(Outcome.values())
                     .filter(outcome -> report.count(outcome) > 0)
                     .map(outcome -> report.count(outcome) + " " + outcome.text())
                     .collect(Collectors.joining(", "));
         }
 
-        static Row row(Replay.Row replayed) {
-            return new Row()
-                    .with("of", replayed.letter().x())
+        static OutputRow row(Replay.LetterResult replayed) {
+            return new OutputRow()
+                    .with("of", replayed.letter().channel())
                     .with("id", replayed.letter().rowId())
                     .with("name", replayed.letter().name())
                     .with("key", replayed.letter().orderingKey())
                     .with("reason", replayed.letter().reason())
-                    .with("newer", replayed.newer().map(Replay.Newer::text))
+                    .with("newer", replayed.newer().map(Replay.NewerCount::text))
                     .with("outcome", replayed.text());
         }
     }

@@ -1,13 +1,13 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
-import io.tailrace.engine.recover.Order;
-import io.tailrace.engine.recover.Report;
+import io.tailrace.engine.recovery.RecoveryReport;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;
@@ -38,11 +38,12 @@ public final class EngineVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            List<String> refusals = new EngineOperations(config.readReaching(Server.POSTGRES, Server.KAFKA)).refusals();
+            List<String> refusals =
+                    new EngineOperations(config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA)).refusals();
             if (output.isJson()) {
-                output.list(
+                output.printList(
                         refusals.stream()
-                                .map(refusal -> new Row().with("refusal", refusal))
+                                .map(refusal -> new OutputRow().with("refusal", refusal))
                                 .toList(),
                         "");
             } else if (refusals.isEmpty()) {
@@ -50,7 +51,7 @@ public final class EngineVerbs extends Verb.Group {
             } else {
                 refusals.forEach(out()::println);
             }
-            return refusals.isEmpty() ? Exit.DONE : Exit.FAILED;
+            return refusals.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
     }
 
@@ -73,10 +74,10 @@ public final class EngineVerbs extends Verb.Group {
     static final class RecoverVerb extends Verb.OnOneSource {
 
         @ArgGroup(multiplicity = "1")
-        private Way way;
+        private ModeOptions mode;
 
         /** The two mutually exclusive recovery modes. */
-        static final class Way {
+        static final class ModeOptions {
             @Option(
                     names = "--from-table",
                     required = true,
@@ -113,27 +114,33 @@ public final class EngineVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig read = config.readReaching(Server.POSTGRES, Server.KAFKA);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
             Optional<Instant> from = Optional.ofNullable(since).map(OffsetDateTime::toInstant);
-            Order order = new Order(
-                    way.fromTable ? Order.Way.FROM_TABLE : Order.Way.ACCEPT_GAP, dryRun, from, operator.by, note);
-            Report report = new EngineOperations(read).recover(order, Clock.systemUTC(), line -> err().println(line));
-            tell(output, report);
-            return Exit.DONE;
+            RecoveryRequest request = new RecoveryRequest(
+                    mode.fromTable ? RecoveryRequest.RecoveryMode.FROM_TABLE : RecoveryRequest.RecoveryMode.ACCEPT_GAP,
+                    dryRun,
+                    from,
+                    operator.by,
+                    note);
+            RecoveryReport report =
+                    new EngineOperations(loadedConfig).recover(request, Clock.systemUTC(), line -> err().println(line));
+            printReport(output, report);
+            return ExitCodes.OK;
         }
     }
 
-    private static void tell(Output output, Report report) {
+    private static void printReport(ResultPrinter output, RecoveryReport report) {
         if (output.isJson()) {
-            output.json(json(report));
+            output.printJson(json(report));
             return;
         }
-        Row row = new Row().with("slot", report.slot()).with("gap", report.gapFrom() + " to " + report.gapTo());
-        report.compared().ifPresent(both -> compared(row, both));
-        if (report.order().dryRun()) {
+        OutputRow row =
+                new OutputRow().with("slot", report.slot()).with("gap", report.gapFrom() + " to " + report.gapTo());
+        report.compared().ifPresent(comparison -> addComparison(row, comparison));
+        if (report.request().dryRun()) {
             row.with("done", "nothing, this is a dry run");
         } else {
-            boolean published = report.order().way() == Order.Way.FROM_TABLE;
+            boolean published = report.request().mode() == RecoveryRequest.RecoveryMode.FROM_TABLE;
             row.with(
                     "done",
                     published
@@ -141,44 +148,44 @@ public final class EngineVerbs extends Verb.Group {
                                     .formatted(
                                             report.publishedEvents(),
                                             report.publishedCommands(),
-                                            report.publishedActs())
+                                            report.publishedActions())
                             : "nothing was published; the gap is recorded in the operations topic");
             row.with("position", report.position()).with("next", "start the engines");
         }
-        output.one(row);
+        output.printRow(row);
         report.notes().forEach(note -> output.err().println("note: " + note));
     }
 
-    private static void compared(Row row, Report.Compared both) {
+    private static void addComparison(OutputRow row, RecoveryReport.ComparisonSummary comparison) {
         row.with(
                 "events",
                 "%,d rows, %,d records in the raw topic, %,d rows without a record"
                         .formatted(
-                                both.events().inTable(),
-                                both.rawEvents(),
-                                both.events().lacking()));
+                                comparison.events().inTable(),
+                                comparison.rawEvents(),
+                                comparison.events().missing()));
         row.with(
                 "commands",
                 "%,d rows pending, %,d records in the raw topic, %,d pending rows without a record"
                         .formatted(
-                                both.commands().pending(),
-                                both.rawCommands(),
-                                both.commands().lacking()));
+                                comparison.commands().pending(),
+                                comparison.rawCommands(),
+                                comparison.commands().missing()));
     }
 
-    private static Row json(Report report) {
-        Row json = new Row();
-        json.with("way", report.order().way().text());
-        json.with("dryRun", report.order().dryRun());
+    private static OutputRow json(RecoveryReport report) {
+        OutputRow json = new OutputRow();
+        json.with("way", report.request().mode().text());
+        json.with("dryRun", report.request().dryRun());
         json.with("slot", report.slot());
         json.with("fromLsn", report.gapFrom());
         json.with("toLsn", report.gapTo());
         json.with("reasons", report.refusals());
-        json.with("events", report.compared().map(EngineVerbs::events));
-        json.with("commands", report.compared().map(EngineVerbs::commands));
+        json.with("events", report.compared().map(EngineVerbs::eventCounts));
+        json.with("commands", report.compared().map(EngineVerbs::commandCounts));
         json.with("publishedEvents", report.publishedEvents());
         json.with("publishedCommands", report.publishedCommands());
-        json.with("publishedActs", report.publishedActs());
+        json.with("publishedActs", report.publishedActions());
         json.with("epochBefore", report.epochBefore());
         json.with("epoch", report.epoch());
         json.with("position", report.position());
@@ -186,20 +193,20 @@ public final class EngineVerbs extends Verb.Group {
         return json;
     }
 
-    private static Row events(Report.Compared both) {
-        return new Row()
-                .with("inTable", both.events().inTable())
-                .with("inTopic", both.rawEvents())
-                .with("lacking", both.events().lacking())
-                .with("older", both.events().older());
+    private static OutputRow eventCounts(RecoveryReport.ComparisonSummary comparison) {
+        return new OutputRow()
+                .with("inTable", comparison.events().inTable())
+                .with("inTopic", comparison.rawEvents())
+                .with("lacking", comparison.events().missing())
+                .with("older", comparison.events().older());
     }
 
-    private static Row commands(Report.Compared both) {
-        return new Row()
-                .with("pending", both.commands().pending())
-                .with("inTopic", both.rawCommands())
-                .with("lacking", both.commands().lacking())
-                .with("underWay", both.commands().underWay())
-                .with("settled", both.commands().settled());
+    private static OutputRow commandCounts(RecoveryReport.ComparisonSummary comparison) {
+        return new OutputRow()
+                .with("pending", comparison.commands().pending())
+                .with("inTopic", comparison.rawCommands())
+                .with("lacking", comparison.commands().missing())
+                .with("underWay", comparison.commands().inProgress())
+                .with("settled", comparison.commands().finished());
     }
 }

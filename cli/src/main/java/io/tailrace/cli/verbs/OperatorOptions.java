@@ -19,8 +19,8 @@ class OperatorOptions {
         @Option(names = "--why", paramLabel = "<text>", description = "The reason to record.")
         String why = "";
 
-        Replay.Order order(boolean dryRun) {
-            return new Replay.Order(UUID.randomUUID().toString(), by, dryRun).because(why);
+        Replay.OperatorRequest toRequest(boolean dryRun) {
+            return new Replay.OperatorRequest(UUID.randomUUID().toString(), by, dryRun).because(why);
         }
     }
 }

@@ -1,14 +1,14 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.OneSourceOption;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.config.SingleSourceOption;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.command.Pauses;
+import io.tailrace.operations.command.PauseAdmin;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -27,12 +27,12 @@ final class PauseVerbs {
             aliases = "held",
             description = "List command names that are paused by an operator, a circuit breaker or a missing handler.",
             footer = {"  tailrace commands paused"})
-    static final class PausedCommands extends Verb.OnOneSource {
+    static final class ListPausedCommands extends Verb.OnOneSource {
 
         @Override
         public Integer call() {
-            output.list(paused(new Pauses(source()), Row::new), "no names are paused");
-            return Exit.DONE;
+            output.printList(listPaused(new PauseAdmin(source()), OutputRow::new), "no names are paused");
+            return ExitCodes.OK;
         }
     }
 
@@ -53,7 +53,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return pause(new Pauses(source()), names, operator, output);
+            return pause(new PauseAdmin(source()), names, operator, output);
         }
     }
 
@@ -71,7 +71,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return resume(new Pauses(source()), names, output);
+            return resume(new PauseAdmin(source()), names, output);
         }
     }
 
@@ -82,18 +82,18 @@ final class PauseVerbs {
                     "List event names that are paused by an operator, a circuit breaker or a missing handler. * means all "
                             + "events of a subscription.",
             footer = {"  tailrace subscriptions paused"})
-    static final class PausedEvents extends Verb.OnOneSource {
+    static final class ListPausedEvents extends Verb.OnOneSource {
 
         @Override
         public Integer call() {
-            TailraceConfig chosen = config.readReaching(Server.POSTGRES);
-            List<Row> rows = new ArrayList<>();
-            for (String subscription : chosen.subscriptionNames()) {
-                Pauses pauses = Pauses.ofEvents(chosen.source(), subscription);
-                rows.addAll(paused(pauses, () -> new Row().with("subscription", subscription)));
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            List<OutputRow> rows = new ArrayList<>();
+            for (String subscription : loadedConfig.subscriptionNames()) {
+                PauseAdmin pauses = PauseAdmin.ofEvents(loadedConfig.source(), subscription);
+                rows.addAll(listPaused(pauses, () -> new OutputRow().with("subscription", subscription)));
             }
-            output.list(rows, "no events are paused");
-            return Exit.DONE;
+            output.printList(rows, "no events are paused");
+            return ExitCodes.OK;
         }
     }
 
@@ -110,7 +110,7 @@ final class PauseVerbs {
     static final class PauseEvents extends Verb.OnOneSource {
 
         @Mixin
-        private final OneSubscription subscription = new OneSubscription();
+        private final SubscriptionArguments subscription = new SubscriptionArguments();
 
         @Mixin
         private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
@@ -134,7 +134,7 @@ final class PauseVerbs {
     static final class ResumeEvents extends Verb.OnOneSource {
 
         @Mixin
-        private final OneSubscription subscription = new OneSubscription();
+        private final SubscriptionArguments subscription = new SubscriptionArguments();
 
         @Override
         public Integer call() {
@@ -143,7 +143,7 @@ final class PauseVerbs {
     }
 
     /** The positional arguments: a subscription and optional event names. */
-    static final class OneSubscription {
+    static final class SubscriptionArguments {
 
         @Parameters(index = "0", paramLabel = "<subscription>", description = "The name of a configured subscription.")
         private String name;
@@ -156,14 +156,14 @@ final class PauseVerbs {
         private List<String> events = List.of();
 
         /** @throws UsageError if the subscription is not configured */
-        Pauses pauses(OneSourceOption config) {
-            TailraceConfig chosen = config.readReaching(Server.POSTGRES);
-            List<String> known = chosen.subscriptionNames();
+        PauseAdmin pauses(SingleSourceOption config) {
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            List<String> known = loadedConfig.subscriptionNames();
             if (!known.contains(name)) {
                 throw new UsageError("there is no subscription '%s' (%s)"
                         .formatted(name, known.isEmpty() ? "the configuration has none" : String.join(", ", known)));
             }
-            return Pauses.ofEvents(chosen.source(), name);
+            return PauseAdmin.ofEvents(loadedConfig.source(), name);
         }
 
         /** Returns the given event names, or the wildcard if there are none. */
@@ -172,7 +172,7 @@ final class PauseVerbs {
         }
     }
 
-    private static List<Row> paused(Pauses pauses, Supplier<Row> firstColumns) {
+    private static List<OutputRow> listPaused(PauseAdmin pauses, Supplier<OutputRow> firstColumns) {
         return pauses.list().stream()
                 .map(pause -> firstColumns
                         .get()
@@ -185,25 +185,26 @@ final class PauseVerbs {
                 .toList();
     }
 
-    private static int pause(Pauses pauses, List<String> names, OperatorOptions.WithReason operator, Output output) {
-        List<Row> rows = new ArrayList<>();
+    private static int pause(
+            PauseAdmin pauses, List<String> names, OperatorOptions.WithReason operator, ResultPrinter output) {
+        List<OutputRow> rows = new ArrayList<>();
         for (String name : names) {
             boolean paused = pauses.pause(name, operator.by, operator.why);
-            rows.add(new Row().with("name", name).with("outcome", paused ? "paused" : "already-paused"));
+            rows.add(new OutputRow().with("name", name).with("outcome", paused ? "paused" : "already-paused"));
         }
-        output.list(rows, "");
-        return Exit.DONE;
+        output.printList(rows, "");
+        return ExitCodes.OK;
     }
 
-    private static int resume(Pauses pauses, List<String> names, Output output) {
-        List<Row> rows = new ArrayList<>();
-        int exit = Exit.DONE;
+    private static int resume(PauseAdmin pauses, List<String> names, ResultPrinter output) {
+        List<OutputRow> rows = new ArrayList<>();
+        int exitCode = ExitCodes.OK;
         for (String name : names) {
             boolean resumed = pauses.resume(name);
-            rows.add(new Row().with("name", name).with("outcome", resumed ? "resumed" : "not-held"));
-            exit = resumed ? exit : Exit.FAILED;
+            rows.add(new OutputRow().with("name", name).with("outcome", resumed ? "resumed" : "not-held"));
+            exitCode = resumed ? exitCode : ExitCodes.FAILED;
         }
-        output.list(rows, "");
-        return exit;
+        output.printList(rows, "");
+        return exitCode;
     }
 }

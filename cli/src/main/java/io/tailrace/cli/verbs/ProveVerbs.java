@@ -1,14 +1,14 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.output.UsageError;
-import io.tailrace.cli.output.VerbFailed;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.proof.EngineProof;
+import io.tailrace.proof.EngineProofSettings;
 import io.tailrace.proof.Fault;
 import io.tailrace.proof.KillSettings;
-import io.tailrace.proof.ProofSettings;
-import io.tailrace.proof.Resume;
-import io.tailrace.proof.Verdict;
+import io.tailrace.proof.ProofResult;
+import io.tailrace.proof.ResumeMode;
 import io.tailrace.proof.commands.CommandsProof;
 import io.tailrace.proof.load.WorkloadKind;
 import io.tailrace.proof.router.RouterProof;
@@ -53,7 +53,7 @@ public final class ProveVerbs extends Verb.Group {
                 "  tailrace prove engine --kills 200 --seed 4711 -o json | jq .missing",
                 "  tailrace prove engine --kills 50 --resume stock      control run: shows that the test can fail"
             })
-    static final class ProveEngine extends ProofRun {
+    static final class ProveEngine extends AbstractProofVerb {
 
         @Option(
                 names = "--kills",
@@ -98,15 +98,19 @@ public final class ProveVerbs extends Verb.Group {
                     "  It guarantees at-least-once delivery, so duplicates are expected.",
                     "  Missing rows show that this test can fail."
                 })
-        private Resume resume;
+        private ResumeMode resume;
 
         @Override
         public Integer call() throws IOException, SQLException {
-            ProofSettings settings = UsageError.ifInvalid(() -> new ProofSettings(
-                    List.of(new ProofSettings.Act(fault, kills)), seed(), workload, resume, ProofSettings.PATIENCE));
-            return prove((directory, progress, asked) -> {
-                Verdict verdict = EngineProof.run(settings, directory, progress, asked);
-                return new Shown(
+            EngineProofSettings settings = UsageError.ifInvalid(() -> new EngineProofSettings(
+                    List.of(new EngineProofSettings.Phase(fault, kills)),
+                    seed(),
+                    workload,
+                    resume,
+                    EngineProofSettings.DEFAULT_TIMEOUT));
+            return prove((directory, progress, cancelled) -> {
+                ProofResult verdict = EngineProof.run(settings, directory, progress, cancelled);
+                return new PrintableResult(
                         verdict.json(),
                         verdict.isClean(),
                         "Right: every committed row was read once and in order, and nothing else was.",
@@ -134,7 +138,7 @@ public final class ProveVerbs extends Verb.Group {
                 "  tailrace prove router --kills 50 --seed 4711 -o json | jq .orderViolations",
                 "  tailrace prove router --guarantee at-least-once      control run: shows that the test can fail"
             })
-    static final class ProveRouter extends ProofRun {
+    static final class ProveRouter extends AbstractProofVerb {
 
         @Option(
                 names = "--kills",
@@ -147,7 +151,7 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--guarantee",
                 paramLabel = "<which>",
                 defaultValue = "exactly-once",
-                converter = GuaranteeName.class,
+                converter = GuaranteeConverter.class,
                 description = {
                     "exactly-once (default).",
                     "at-least-once: a control run with `router.guarantee: at-least-once`.",
@@ -157,13 +161,14 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            KillSettings settings =
-                    UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
-            return prove((directory, progress, asked) -> shown(RouterProof.run(settings, directory, progress, asked)));
+            KillSettings settings = UsageError.ifInvalid(
+                    () -> new KillSettings(kills, seed(), guarantee, EngineProofSettings.DEFAULT_TIMEOUT));
+            return prove((directory, progress, cancelled) ->
+                    toResult(RouterProof.run(settings, directory, progress, cancelled)));
         }
 
-        private Shown shown(Verdict verdict) {
-            return new Shown(
+        private PrintableResult toResult(ProofResult verdict) {
+            return new PrintableResult(
                     verdict.json(),
                     verdict.isProved(),
                     "Right: every committed row reached its destination once and in order, and no outage used up an attempt.",
@@ -191,7 +196,7 @@ public final class ProveVerbs extends Verb.Group {
                 "  tailrace prove commands --kills 50 --seed 4711 -o json | jq .duplicated",
                 "  tailrace prove commands --guarantee at-least-once      control run: shows that the test can fail"
             })
-    static final class ProveCommands extends ProofRun {
+    static final class ProveCommands extends AbstractProofVerb {
 
         @Option(
                 names = "--kills",
@@ -204,7 +209,7 @@ public final class ProveVerbs extends Verb.Group {
                 names = "--guarantee",
                 paramLabel = "<which>",
                 defaultValue = "exactly-once",
-                converter = GuaranteeName.class,
+                converter = GuaranteeConverter.class,
                 description = {
                     "exactly-once (default): handlers write on the command's connection.",
                     "at-least-once: a control run in which handlers use their own connection.",
@@ -214,14 +219,14 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            KillSettings settings =
-                    UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee, ProofSettings.PATIENCE));
-            return prove(
-                    (directory, progress, asked) -> shown(CommandsProof.run(settings, directory, progress, asked)));
+            KillSettings settings = UsageError.ifInvalid(
+                    () -> new KillSettings(kills, seed(), guarantee, EngineProofSettings.DEFAULT_TIMEOUT));
+            return prove((directory, progress, cancelled) ->
+                    toResult(CommandsProof.run(settings, directory, progress, cancelled)));
         }
 
-        private static Shown shown(Verdict verdict) {
-            return new Shown(
+        private static PrintableResult toResult(ProofResult verdict) {
+            return new PrintableResult(
                     verdict.json(),
                     verdict.isProved(),
                     "Right: every command took effect once, in order and not early, or has a dead letter, and no outage used up an attempt.",
@@ -238,19 +243,19 @@ public final class ProveVerbs extends Verb.Group {
     static final class ProveSetups extends Verb {
 
         @Parameters(paramLabel = "<setup>", description = "Setups of docs/proof.md (default: all).")
-        private List<String> houses = List.of();
+        private List<String> setups = List.of();
 
         @Override
         public Integer call() {
-            throw new VerbFailed(
+            throw new VerbFailedException(
                     ("this proof needs Maven to fetch its servers. In a checkout, run: ./tailrace prove setups "
-                                    + String.join(" ", houses))
+                                    + String.join(" ", setups))
                             .strip());
         }
     }
 
     /** Parses a guarantee as it is spelled in the configuration file. */
-    static final class GuaranteeName implements ITypeConverter<Guarantee> {
+    static final class GuaranteeConverter implements ITypeConverter<Guarantee> {
 
         @Override
         public Guarantee convert(String text) {

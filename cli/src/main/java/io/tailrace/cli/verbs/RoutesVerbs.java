@@ -3,11 +3,11 @@ package io.tailrace.cli.verbs;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicTail;
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.ConfigRefused;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.InvalidConfigException;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -17,8 +17,8 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.router.decide.Route;
-import io.tailrace.router.decide.Routes;
+import io.tailrace.router.routing.Route;
+import io.tailrace.router.routing.RoutingTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class RoutesVerbs extends Verb.Group {
         private final ConfigOption config = new ConfigOption();
 
         @Mixin
-        private final Output output = new Output();
+        private final ResultPrinter output = new ResultPrinter();
 
         @Parameters(paramLabel = "<event name>", description = "The row's event_name, with or without a version.")
         private String event;
@@ -75,96 +75,106 @@ public final class RoutesVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            TailraceConfig read = config.read();
+            TailraceConfig loadedConfig = config.read();
             List<String> problems = new ArrayList<>();
-            Routes routes = Routes.compile(
-                    read.router().routes(), read.router().retry(), read.topicNames(), List.of(), problems);
+            RoutingTable routes = RoutingTable.compile(
+                    loadedConfig.router().routes(),
+                    loadedConfig.router().retry(),
+                    loadedConfig.topicNames(),
+                    List.of(),
+                    problems);
             if (!problems.isEmpty()) {
-                throw new ConfigRefused(String.join(System.lineSeparator(), problems));
+                throw new InvalidConfigException(String.join(System.lineSeparator(), problems));
             }
-            OptionalInt stated = version == null ? OptionalInt.empty() : OptionalInt.of(version);
-            output.one(RowName.event(event)
+            OptionalInt declaredVersion = version == null ? OptionalInt.empty() : OptionalInt.of(version);
+            output.printRow(RowName.event(event)
                     .match(
-                            name -> explain(read, routes, name, stated),
-                            problem -> dead(OptionalInt.empty(), Reason.NAME_INVALID, problem)));
-            return Exit.DONE;
+                            name -> explain(loadedConfig, routes, name, declaredVersion),
+                            problem -> deadLetterRow(OptionalInt.empty(), Reason.NAME_INVALID, problem)));
+            return ExitCodes.OK;
         }
 
-        private Row explain(TailraceConfig read, Routes routes, RowName name, OptionalInt stated) {
-            OptionalInt which = name.version(stated);
-            if (which.isEmpty()) {
-                return dead(
-                        stated,
+        private OutputRow explain(
+                TailraceConfig loadedConfig, RoutingTable routes, RowName name, OptionalInt declaredVersion) {
+            OptionalInt resolvedVersion = name.version(declaredVersion);
+            if (resolvedVersion.isEmpty()) {
+                return deadLetterRow(
+                        declaredVersion,
                         Reason.VERSION_MISMATCH,
-                        "the name contradicts version %d, or the version is below 1".formatted(stated.orElse(0)));
+                        "the name contradicts version %d, or the version is below 1"
+                                .formatted(declaredVersion.orElse(0)));
             }
-            int decided = which.getAsInt();
-            List<String> considered = routes.considered(name, decided);
-            return routes.resolve(name, decided)
-                    .map(route -> published(read, route, decided, considered))
-                    .orElseGet(() -> noRoute(routes, name, decided, considered));
+            int effectiveVersion = resolvedVersion.getAsInt();
+            List<String> matchingRules = routes.matchingPatterns(name, effectiveVersion);
+            return routes.resolve(name, effectiveVersion)
+                    .map(route -> publishRow(loadedConfig, route, effectiveVersion, matchingRules))
+                    .orElseGet(() -> noRouteRow(routes, name, effectiveVersion, matchingRules));
         }
 
-        private Row published(TailraceConfig read, Route route, int decided, List<String> considered) {
-            return new Row()
+        private OutputRow publishRow(
+                TailraceConfig loadedConfig, Route route, int effectiveVersion, List<String> matchingRules) {
+            return new OutputRow()
                     .with("event", event)
-                    .with("version", decided)
+                    .with("version", effectiveVersion)
                     .with("decision", "publish")
                     .with("rule", route.rule())
                     .with("topics", route.topics())
                     .with("partitionKey", route.partitionKey().text())
-                    .with("retry", text(route.retry()))
-                    .with("onDeadLetter", word(route.onDeadLetter()))
+                    .with("retry", format(route.retry()))
+                    .with("onDeadLetter", configValue(route.onDeadLetter()))
                     .with("audit", route.audited())
-                    .with("secrets", read.redact().secrets().ofEvent(event).toString())
-                    .with("passedOver", considered.stream().skip(1).toList())
-                    .with("why", why(route, considered));
+                    .with(
+                            "secrets",
+                            loadedConfig.redact().secrets().ofEvent(event).toString())
+                    .with("passedOver", matchingRules.stream().skip(1).toList())
+                    .with("why", explainChoice(route, matchingRules));
         }
 
-        private Row noRoute(Routes routes, RowName name, int decided, List<String> considered) {
-            List<String> wanted = routes.wanted(name, decided);
-            String why = wanted.isEmpty()
-                    ? considered.isEmpty()
+        private OutputRow noRouteRow(
+                RoutingTable routes, RowName name, int effectiveVersion, List<String> matchingRules) {
+            List<String> rejectedTopics = routes.configuredTopics(name, effectiveVersion);
+            String why = rejectedTopics.isEmpty()
+                    ? matchingRules.isEmpty()
                             ? "no rule matches, and routes.default is none"
-                            : "rule %s names no topic, and routes.default is none".formatted(considered.get(0))
+                            : "rule %s names no topic, and routes.default is none".formatted(matchingRules.get(0))
                     : "the destination %s is reserved by Tailrace or Kafka, or is not a valid topic name"
-                            .formatted(wanted);
-            boolean isTriedOnce = routes.retry(name, decided).isExhausted(1);
-            return dead(
-                    OptionalInt.of(decided),
+                            .formatted(rejectedTopics);
+            boolean isTriedOnce = routes.retry(name, effectiveVersion).isExhausted(1);
+            return deadLetterRow(
+                    OptionalInt.of(effectiveVersion),
                     Reason.NO_ROUTE,
                     isTriedOnce ? why : why + "; tried once more before it becomes a dead letter");
         }
 
-        private Row dead(OptionalInt decided, Reason reason, String why) {
-            return new Row()
+        private OutputRow deadLetterRow(OptionalInt effectiveVersion, Reason reason, String why) {
+            return new OutputRow()
                     .with("event", event)
-                    .with("version", decided.isPresent() ? decided.getAsInt() : null)
+                    .with("version", effectiveVersion.isPresent() ? effectiveVersion.getAsInt() : null)
                     .with("decision", "dead-letter")
                     .with("reason", reason.text())
                     .with("why", why);
         }
 
-        private static String why(Route route, List<String> considered) {
-            if (considered.isEmpty()) {
+        private static String explainChoice(Route route, List<String> matchingRules) {
+            if (matchingRules.isEmpty()) {
                 return "no rule matches, so the default route applies";
             }
-            return considered.size() == 1
+            return matchingRules.size() == 1
                     ? "the only rule that matches"
                     : "%s is more specific than %s"
-                            .formatted(route.rule(), String.join(", ", considered.subList(1, considered.size())));
+                            .formatted(route.rule(), String.join(", ", matchingRules.subList(1, matchingRules.size())));
         }
 
-        private static String text(RetryPolicy policy) {
+        private static String format(RetryPolicy policy) {
             return "waits for a destination that is down: %s doubling to %s"
-                    .formatted(text(policy.base()), text(policy.cap()));
+                    .formatted(format(policy.base()), format(policy.cap()));
         }
 
-        private static String text(Duration wait) {
+        private static String format(Duration wait) {
             return wait.toMillis() % 1000 == 0 ? wait.toSeconds() + " s" : wait.toMillis() + " ms";
         }
 
-        private static String word(Enum<?> choice) {
+        private static String configValue(Enum<?> choice) {
             return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
@@ -178,7 +188,7 @@ public final class RoutesVerbs extends Verb.Group {
             footer = {"  tailrace routes lint --rows 10000"})
     static final class LintVerb extends Verb.WithOutput {
 
-        private static final Duration PATIENCE = Duration.ofSeconds(30);
+        private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
         @Mixin
         private final ConfigOption config = new ConfigOption();
@@ -190,37 +200,38 @@ public final class RoutesVerbs extends Verb.Group {
                 description = "Number of recent records to read from each raw topic (default: 1000).")
         private int rows;
 
-        private final Map<String, Integer> found = new TreeMap<>();
+        private final Map<String, Integer> countsByField = new TreeMap<>();
         private int recordsRead;
 
         @Override
         public Integer call() {
-            TailraceConfig all = config.readReaching(Server.KAFKA);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
 
-            Secrets secrets = all.redact().secrets();
-            sample(all, all.topicNames().rawEvents(), "event", secrets::ofEvent);
-            sample(all, all.topicNames().rawCommands(), "command", secrets::ofCommand);
-            List<Row> warnings = new ArrayList<>();
-            found.forEach((where, count) -> {
-                String[] parts = where.split(" ", 3);
-                warnings.add(new Row()
+            Secrets secrets = loadedConfig.redact().secrets();
+            sample(loadedConfig, loadedConfig.topicNames().rawEvents(), "event", secrets::ofEvent);
+            sample(loadedConfig, loadedConfig.topicNames().rawCommands(), "command", secrets::ofCommand);
+            List<OutputRow> warnings = new ArrayList<>();
+            countsByField.forEach((field, count) -> {
+                String[] parts = field.split(" ", 3);
+                warnings.add(new OutputRow()
                         .with("kind", parts[0])
                         .with("name", parts[1])
                         .with("path", parts[2])
                         .with("rows", count));
             });
-            output.list(warnings, "no likely secrets are unredacted in %d records".formatted(recordsRead));
+            output.printList(warnings, "no likely secrets are unredacted in %d records".formatted(recordsRead));
             if (!warnings.isEmpty()) {
                 err().println(
                                 ("%d unredacted fields look like secrets in %d records: add their paths under redact if they are secret")
                                         .formatted(warnings.size(), recordsRead));
             }
-            return warnings.isEmpty() ? Exit.DONE : Exit.FAILED;
+            return warnings.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
 
-        private void sample(TailraceConfig all, String topic, String kind, Function<String, SecretPaths> pathsOf) {
-            TopicTail.read(all.kafka(), topic, Math.max(1, rows), PATIENCE, record -> {
-                Headers headers = KafkaHeaders.from(record.headers());
+        private void sample(
+                TailraceConfig loadedConfig, String topic, String kind, Function<String, SecretPaths> pathsOf) {
+            TopicTail.read(loadedConfig.kafka(), topic, Math.max(1, rows), READ_TIMEOUT, record -> {
+                Headers headers = KafkaHeaders.fromKafka(record.headers());
                 String name = headers.text(HeaderName.CE_TYPE).orElse("");
                 boolean isRow =
                         headers.kind().filter(each -> each.text().equals(kind)).isPresent();
@@ -228,25 +239,27 @@ public final class RoutesVerbs extends Verb.Group {
                     return;
                 }
                 recordsRead++;
-                for (String path : suspects(record, headers, pathsOf.apply(name))) {
-                    found.merge("%s %s %s".formatted(kind, name.replace(' ', '_'), path), 1, Integer::sum);
+                for (String path : findLikelySecrets(record, headers, pathsOf.apply(name))) {
+                    countsByField.merge("%s %s %s".formatted(kind, name.replace(' ', '_'), path), 1, Integer::sum);
                 }
             });
         }
 
-        private static List<String> suspects(
+        private static List<String> findLikelySecrets(
                 ConsumerRecord<byte[], byte[]> record, Headers headers, SecretPaths paths) {
             List<String> suspects = new ArrayList<>();
             byte[] value = record.value();
             if (value != null) {
                 // A payload that cannot be redacted is hidden entirely, so it needs no warning.
-                paths.cut(Bytes.of(value), headers.text(HeaderName.CONTENT_TYPE).orElse(null))
-                        .ifPresent(left -> suspects.addAll(SuspectNames.ofJson(left.array())));
+                paths.redact(
+                                Bytes.of(value),
+                                headers.text(HeaderName.CONTENT_TYPE).orElse(null))
+                        .ifPresent(redacted -> suspects.addAll(SecretNameDetector.findSecretPaths(redacted.array())));
             }
             headers.entries().stream()
                     .map(Headers.Entry::key)
                     .filter(key -> !HeaderName.isReserved(key) && !paths.isSecretHeader(key))
-                    .filter(SuspectNames::isSuspect)
+                    .filter(SecretNameDetector::looksSecret)
                     .forEach(key -> suspects.add("headers." + key));
             return suspects;
         }

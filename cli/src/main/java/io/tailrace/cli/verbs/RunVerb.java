@@ -1,10 +1,10 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.SomeSourcesOption;
+import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
-import io.tailrace.cli.runtime.Lifetime;
-import io.tailrace.cli.runtime.PartName;
-import io.tailrace.cli.runtime.Service;
+import io.tailrace.cli.runtime.PartType;
+import io.tailrace.cli.runtime.TailraceService;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -27,17 +27,18 @@ import picocli.CommandLine.Parameters;
 public final class RunVerb extends Verb {
 
     @Mixin
-    private final SomeSourcesOption config = new SomeSourcesOption();
+    private final MultiSourceOption config = new MultiSourceOption();
 
     @Parameters(paramLabel = "<part>", arity = "0..*", description = "engine, router, executor or all (default).")
     private List<String> parts = List.of();
 
     @Override
     public Integer call() throws InterruptedException {
-        Set<PartName> names = PartName.named(parts);
-        try (Lifetime lifetime = Lifetime.begin()) {
-            HandlerJars handlers = names.contains(PartName.EXECUTOR) ? HandlerJars.onClassPath() : HandlerJars.NONE;
-            return new Service(config.read(), names, handlers, config).run(lifetime, err(), () -> {});
+        Set<PartType> partTypes = PartType.parse(parts);
+        try (GracefulShutdown shutdown = GracefulShutdown.install()) {
+            HandlerJars handlers =
+                    partTypes.contains(PartType.EXECUTOR) ? HandlerJars.fromClassPath() : HandlerJars.NONE;
+            return new TailraceService(config.read(), partTypes, handlers, config).run(shutdown, err(), () -> {});
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.config.SomeSourcesOption;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
-import io.tailrace.operations.status.Status;
+import io.tailrace.operations.status.StatusCollector;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.LinkedHashMap;
@@ -32,28 +32,30 @@ import picocli.CommandLine.Mixin;
 public final class StatusVerb extends Verb.WithOutput {
 
     @Mixin
-    private final SomeSourcesOption config = new SomeSourcesOption();
+    private final MultiSourceOption config = new MultiSourceOption();
 
     @Override
     public Integer call() {
 
-        TailraceConfig read = config.read();
+        TailraceConfig loadedConfig = config.read();
 
-        Status.Report seen = new Status(read, Clock.systemUTC())
-                .look(one -> config.problem(Server.POSTGRES, one), config.problem(Server.KAFKA, read));
-        Map<String, Engine> engines = engines(read, seen);
+        StatusCollector.StatusReport report = new StatusCollector(loadedConfig, Clock.systemUTC())
+                .collect(
+                        perSource -> config.probe(ServerProbe.POSTGRES, perSource),
+                        config.probe(ServerProbe.KAFKA, loadedConfig));
+        Map<String, EngineCheckResult> engines = checkEngines(loadedConfig, report);
         boolean refused =
                 engines.values().stream().anyMatch(engine -> !engine.refusals().isEmpty());
         if (output.isJson()) {
-            output.json(json(seen, engines));
+            output.printJson(json(report, engines));
         } else {
-            output.one(row(seen, engines));
+            output.printRow(row(report, engines));
             engines.forEach((name, engine) -> engine.refusals()
                     .forEach(refusal ->
                             err().println("The engine of source %s is refused: %s".formatted(name, refusal))));
-            seen.problems().forEach(problem -> err().println(problem));
+            report.problems().forEach(problem -> err().println(problem));
         }
-        return seen.problems().isEmpty() && !refused ? Exit.DONE : Exit.FAILED;
+        return report.problems().isEmpty() && !refused ? ExitCodes.OK : ExitCodes.FAILED;
     }
 
     /**
@@ -61,9 +63,9 @@ public final class StatusVerb extends Verb.WithOutput {
      *
      * @param unknown why the check could not run; empty if it ran
      */
-    private record Engine(List<String> refusals, String unknown) {
+    private record EngineCheckResult(List<String> refusals, String unknown) {
 
-        String words() {
+        String summary() {
             if (!refusals.isEmpty()) {
                 return "REFUSED, see below";
             }
@@ -72,69 +74,74 @@ public final class StatusVerb extends Verb.WithOutput {
     }
 
     /** Returns the result for each source name. */
-    private static Map<String, Engine> engines(TailraceConfig config, Status.Report seen) {
-        Map<String, Engine> engines = new LinkedHashMap<>();
-        for (TailraceConfig one : config.eachSource()) {
-            String name = one.source().name();
-            boolean answered = seen.sources().stream()
+    private static Map<String, EngineCheckResult> checkEngines(
+            TailraceConfig config, StatusCollector.StatusReport report) {
+        Map<String, EngineCheckResult> engines = new LinkedHashMap<>();
+        for (TailraceConfig perSource : config.eachSource()) {
+            String name = perSource.source().name();
+            boolean isReadable = report.sources().stream()
                     .filter(source -> source.name().equals(name))
-                    .noneMatch(source -> source.unknown().containsKey(Status.SLOT)
-                            || source.unknown().containsKey(Status.POSITION));
-            engines.put(name, answered ? engine(one) : new Engine(List.of(), "slot or position could not be read"));
+                    .noneMatch(source -> source.unknown().containsKey(StatusCollector.SLOT)
+                            || source.unknown().containsKey(StatusCollector.POSITION));
+            engines.put(
+                    name,
+                    isReadable
+                            ? checkEngine(perSource)
+                            : new EngineCheckResult(List.of(), "slot or position could not be read"));
         }
         return engines;
     }
 
-    private static Engine engine(TailraceConfig config) {
+    private static EngineCheckResult checkEngine(TailraceConfig config) {
         try {
-            return new Engine(new EngineOperations(config).refusals(), "");
-        } catch (SQLException | KafkaException | StartRefused notSeen) {
+            return new EngineCheckResult(new EngineOperations(config).refusals(), "");
+        } catch (SQLException | KafkaException | StartRefused e) {
             // The operator's role may lack the privilege to open a replication connection.
-            return new Engine(List.of(), String.valueOf(notSeen.getMessage()));
+            return new EngineCheckResult(List.of(), String.valueOf(e.getMessage()));
         }
     }
 
-    private static Row row(Status.Report seen, Map<String, Engine> engines) {
-        Row row = new Row();
-        boolean several = seen.sources().size() > 1;
-        seen.sources().forEach(source -> {
+    private static OutputRow row(StatusCollector.StatusReport report, Map<String, EngineCheckResult> engines) {
+        OutputRow row = new OutputRow();
+        boolean several = report.sources().size() > 1;
+        report.sources().forEach(source -> {
             String prefix = several ? source.name() + " " : "";
-            ofSource(row, prefix, source);
+            addSourceColumns(row, prefix, source);
             row.with(
                     prefix + "engine",
-                    Objects.requireNonNull(engines.get(source.name())).words());
+                    Objects.requireNonNull(engines.get(source.name())).summary());
         });
-        for (String what : List.of(Status.LAGS, Status.DEAD_LETTERS)) {
-            if (seen.unknown().containsKey(what)) {
-                row.with(what, absent(seen.unknown(), what));
+        for (String item : List.of(StatusCollector.LAGS, StatusCollector.DEAD_LETTERS)) {
+            if (report.unknown().containsKey(item)) {
+                row.with(item, formatAbsent(report.unknown(), item));
             }
         }
-        seen.lags().forEach(lag -> row.with(lag.reader() + " " + lag.topic(), behind(lag.mostRecords())));
-        seen.deadLetters()
-                .forEach((x, reasons) -> row.with(
-                        "dead " + x,
+        report.lags().forEach(lag -> row.with(lag.reader() + " " + lag.topic(), formatLag(lag.maxRecords())));
+        report.deadLetters()
+                .forEach((channel, reasons) -> row.with(
+                        "dead " + channel,
                         reasons.isEmpty()
                                 ? "0"
                                 : reasons.entrySet().stream()
                                         .map(reason -> reason.getValue() + " " + reason.getKey())
                                         .collect(Collectors.joining(", "))));
-        row.with("halted keys", halted(seen));
+        row.with("halted keys", formatStoppedKeys(report));
         return row;
     }
 
-    private static String halted(Status.Report seen) {
-        String unknown = seen.unknown().get(Status.HALTED_KEYS);
+    private static String formatStoppedKeys(StatusCollector.StatusReport report) {
+        String unknown = report.unknown().get(StatusCollector.STOPPED_KEYS);
         if (unknown != null) {
             return "unknown: " + unknown;
         }
-        return seen.haltedKeys() == 0 ? "0" : seen.haltedKeys() + ", see dlq list";
+        return report.stoppedKeyCount() == 0 ? "0" : report.stoppedKeyCount() + ", see dlq list";
     }
 
     /** @param prefix distinguishes the columns of several sources */
-    private static void ofSource(Row row, String prefix, Status.OfSource seen) {
+    private static void addSourceColumns(OutputRow row, String prefix, StatusCollector.SourceStatus report) {
         row.with(
                 prefix + "slot",
-                seen.slot()
+                report.slot()
                         .map(slot -> "%s, %s, WAL %s, %,d bytes not confirmed, %,d kept%s"
                                 .formatted(
                                         slot.name(),
@@ -145,77 +152,77 @@ public final class StatusVerb extends Verb.WithOutput {
                                         slot.safeBytes()
                                                 .map(", %,d left before it is in danger"::formatted)
                                                 .orElse("")))
-                        .orElse(absent(seen.unknown(), Status.SLOT)));
+                        .orElse(formatAbsent(report.unknown(), StatusCollector.SLOT)));
         row.with(
                 prefix + "position",
-                seen.position()
+                report.position()
                         .map(position -> "written %,d ms ago%s"
                                 .formatted(
                                         position.ageMs(),
-                                        seen.positionLagBytes()
+                                        report.positionLagBytes()
                                                 .map(", %,d bytes of log behind"::formatted)
                                                 .orElse("")))
-                        .orElse(absent(seen.unknown(), Status.POSITION)));
-        if (seen.unknown().containsKey(Status.COMMANDS)) {
-            row.with(prefix + "commands", absent(seen.unknown(), Status.COMMANDS));
-        } else if (!seen.commands().isEmpty()) {
+                        .orElse(formatAbsent(report.unknown(), StatusCollector.POSITION)));
+        if (report.unknown().containsKey(StatusCollector.COMMANDS)) {
+            row.with(prefix + "commands", formatAbsent(report.unknown(), StatusCollector.COMMANDS));
+        } else if (!report.commands().isEmpty()) {
             row.with(
                     prefix + "commands",
-                    seen.commands().entrySet().stream()
+                    report.commands().entrySet().stream()
                                     .map(count -> count.getValue() + " "
                                             + count.getKey().text())
                                     .collect(Collectors.joining(", "))
-                            + "; " + seen.dueCommands() + " of the pending are due");
+                            + "; " + report.dueCommands() + " of the pending are due");
         }
     }
 
-    private static String absent(Map<String, String> unknown, String what) {
-        String why = unknown.get(what);
+    private static String formatAbsent(Map<String, String> unknown, String item) {
+        String why = unknown.get(item);
         return why == null ? "none" : "unknown: " + why;
     }
 
     /** The lag is an upper bound, so only 0 is exact. */
-    private static String behind(long mostRecords) {
-        return mostRecords == 0 ? "0 behind" : "at most " + mostRecords + " behind";
+    private static String formatLag(long maxRecords) {
+        return maxRecords == 0 ? "0 behind" : "at most " + maxRecords + " behind";
     }
 
     /** Global fields are at the top level. In the common case of a single source, its fields are repeated there. */
-    private static Row json(Status.Report seen, Map<String, Engine> engines) {
-        Map<String, String> unknown = new TreeMap<>(seen.unknown());
-        Row json = new Row();
-        if (seen.sources().size() == 1) {
-            Status.OfSource source = seen.sources().get(0);
+    private static OutputRow json(StatusCollector.StatusReport report, Map<String, EngineCheckResult> engines) {
+        Map<String, String> unknown = new TreeMap<>(report.unknown());
+        OutputRow json = new OutputRow();
+        if (report.sources().size() == 1) {
+            StatusCollector.SourceStatus source = report.sources().get(0);
             json.putAll(json(source, Objects.requireNonNull(engines.get(source.name()))));
             unknown.putAll(source.unknown());
         }
-        List<?> sources = seen.sources().stream()
+        List<?> sources = report.sources().stream()
                 .map(source -> {
-                    Row one = new Row().with("name", source.name());
-                    one.putAll(json(source, Objects.requireNonNull(engines.get(source.name()))));
-                    return one.with("unknown", source.unknown());
+                    OutputRow perSource = new OutputRow().with("name", source.name());
+                    perSource.putAll(json(source, Objects.requireNonNull(engines.get(source.name()))));
+                    return perSource.with("unknown", source.unknown());
                 })
                 .toList();
         json.with("sources", sources);
-        List<?> lags = seen.lags().stream()
-                .map(lag -> new Row()
+        List<?> lags = report.lags().stream()
+                .map(lag -> new OutputRow()
                         .with("reader", lag.reader())
                         .with("topic", lag.topic())
-                        .with("mostRecords", lag.mostRecords()))
+                        .with("mostRecords", lag.maxRecords()))
                 .toList();
         json.with("lags", lags);
-        json.with("deadLetters", seen.deadLetters());
-        json.with("haltedKeys", seen.haltedKeys());
+        json.with("deadLetters", report.deadLetters());
+        json.with("haltedKeys", report.stoppedKeyCount());
         json.with("unknown", unknown);
-        json.with("problems", seen.problems());
+        json.with("problems", report.problems());
         return json;
     }
 
-    private static Row json(Status.OfSource seen, Engine engine) {
-        Row json = new Row();
+    private static OutputRow json(StatusCollector.SourceStatus report, EngineCheckResult engine) {
+        OutputRow json = new OutputRow();
         json.with(
                 "slot",
-                seen.slot()
-                        .map(slot -> new Row()
+                report.slot()
+                        .map(slot -> new OutputRow()
                                 .with("name", slot.name())
                                 .with("active", slot.active())
                                 .with("walStatus", slot.walStatus())
@@ -226,14 +233,14 @@ public final class StatusVerb extends Verb.WithOutput {
                                 .with("failover", slot.failover())));
         json.with(
                 "position",
-                seen.position()
-                        .map(position -> new Row()
+                report.position()
+                        .map(position -> new OutputRow()
                                 .with("ageMs", position.ageMs())
-                                .with("lagBytes", seen.positionLagBytes())
+                                .with("lagBytes", report.positionLagBytes())
                                 .with("record", position.json())));
         Map<String, Object> commands = new LinkedHashMap<>();
-        seen.commands().forEach((status, count) -> commands.put(status.text(), count));
-        commands.put("due", seen.dueCommands());
+        report.commands().forEach((status, count) -> commands.put(status.text(), count));
+        commands.put("due", report.dueCommands());
         json.with("commands", commands);
         json.with("engine", engine);
         return json;

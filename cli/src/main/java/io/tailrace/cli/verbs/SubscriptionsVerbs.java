@@ -1,16 +1,16 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
-import io.tailrace.cli.output.Output.Row;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
-import io.tailrace.operations.subscription.RemovedSubscription;
-import io.tailrace.operations.subscription.Rerun;
-import io.tailrace.operations.subscription.Rerun.Outcome;
+import io.tailrace.operations.subscription.SubscriptionCleaner;
+import io.tailrace.operations.subscription.SubscriptionRerun;
+import io.tailrace.operations.subscription.SubscriptionRerun.Outcome;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         description = "Pause and resume subscriptions, rerun past events, or clean up a removed subscription.",
         subcommands = {
             SubscriptionsVerbs.ForgetVerb.class,
-            PauseVerbs.PausedEvents.class,
+            PauseVerbs.ListPausedEvents.class,
             PauseVerbs.PauseEvents.class,
             SubscriptionsVerbs.RerunVerb.class,
             PauseVerbs.ResumeEvents.class
@@ -60,10 +60,10 @@ public final class SubscriptionsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            RemovedSubscription.Found found = new RemovedSubscription(
-                            config.readReaching(Server.KAFKA, Server.POSTGRES), name)
-                    .forget(operator.order(dryRun));
-            output.one(new Row()
+            SubscriptionCleaner.RemainingState found = new SubscriptionCleaner(
+                            config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES), name)
+                    .forget(operator.toRequest(dryRun));
+            output.printRow(new OutputRow()
                     .with("subscription", name)
                     .with("deliveries", found.deliveries())
                     .with("pauses", found.pauses())
@@ -74,7 +74,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
                             dryRun
                                     ? "nothing was written"
                                     : "routers delete its waiting events and log 'Subscription forgotten' for each partition");
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
     }
 
@@ -99,7 +99,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
     static final class RerunVerb extends Verb.OnOneSource {
 
         @Mixin
-        private final WindowOptions times = new WindowOptions();
+        private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
         @Parameters(paramLabel = "<subscription>", description = "The name of a configured subscription.")
         private String name;
@@ -115,16 +115,16 @@ public final class SubscriptionsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            TimeWindow window = times.window();
+            TimeWindow window = windowOptions.window();
             if (window.since().equals(Instant.MIN)) {
                 throw new UsageError("specify the start of the window with --since");
             }
             if (round < 1) {
                 throw new UsageError("--round must be 1 or more");
             }
-            TailraceConfig read = config.readReaching(Server.KAFKA, Server.POSTGRES);
-            Map<Outcome, Long> counts = new Rerun(read, name).run(window, round, dryRun);
-            output.one(new Output.Row()
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            Map<Outcome, Long> counts = new SubscriptionRerun(loadedConfig, name).run(window, round, dryRun);
+            output.printRow(new ResultPrinter.OutputRow()
                     .with("subscription", name)
                     .with("since", window.since().toString())
                     .with("round", round)
@@ -135,8 +135,10 @@ public final class SubscriptionsVerbs extends Verb.Group {
                     .with("notCompleted", counts.getOrDefault(Outcome.NOT_COMPLETED, 0L))
                     .with("notInInbox", counts.getOrDefault(Outcome.NOT_IN_INBOX, 0L))
                     .with("notRetained", counts.getOrDefault(Outcome.NOT_RETAINED, 0L)));
-            warnIfOlder(window, "topics.raw-retention", read.topics().rawRetention());
-            warnIfOlder(window, "the inbox's retention", read.retention().inbox());
+            warnIfBeyondRetention(
+                    window, "topics.raw-retention", loadedConfig.topics().rawRetention());
+            warnIfBeyondRetention(
+                    window, "the inbox's retention", loadedConfig.retention().inbox());
             if (counts.containsKey(Outcome.NOT_RETAINED)) {
                 err().println(
                                 "notRetained: the raw topic lacks these events or their payloads; they are not handled again");
@@ -148,14 +150,14 @@ public final class SubscriptionsVerbs extends Verb.Group {
                             dryRun
                                     ? "nothing was written"
                                     : "repeat with --dry-run to see how many events are still under way");
-            return Exit.DONE;
+            return ExitCodes.OK;
         }
 
-        private void warnIfOlder(TimeWindow window, String what, Duration kept) {
-            Instant oldest = Clock.systemUTC().instant().minus(kept);
-            if (!kept.isZero() && window.since().isBefore(oldest)) {
+        private void warnIfBeyondRetention(TimeWindow window, String setting, Duration retention) {
+            Instant oldest = Clock.systemUTC().instant().minus(retention);
+            if (!retention.isZero() && window.since().isBefore(oldest)) {
                 err().println("%s reaches back to %s: earlier events may be gone, and missing from the counts"
-                        .formatted(what, oldest));
+                        .formatted(setting, oldest));
             }
         }
     }

@@ -1,9 +1,9 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.OneSourceOption;
-import io.tailrace.cli.config.Server;
-import io.tailrace.cli.output.Exit;
-import io.tailrace.cli.output.Output;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.config.SingleSourceOption;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.SourceConfig;
 import java.io.PrintWriter;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Base class of the command line's subcommands (verbs). {@link #call} returns an {@link Exit} code. */
+/** Base class of the command line's subcommands (verbs). {@link #call} returns an {@link ExitCodes} code. */
 @Command(mixinStandardHelpOptions = true)
 public abstract class Verb implements Callable<Integer> {
 
@@ -34,17 +34,17 @@ public abstract class Verb implements Callable<Integer> {
     /** A verb that prints a table or JSON. */
     public abstract static class WithOutput extends Verb {
         @Mixin
-        protected final Output output = new Output();
+        protected final ResultPrinter output = new ResultPrinter();
     }
 
     /** A verb that works on one database. */
     abstract static class OnOneSource extends WithOutput {
         @Mixin
-        final OneSourceOption config = new OneSourceOption();
+        final SingleSourceOption config = new SingleSourceOption();
 
         /** Reads the selected source and checks that its database responds. */
         final SourceConfig source() {
-            return config.readReaching(Server.POSTGRES).source();
+            return config.readAndProbe(ServerProbe.POSTGRES).source();
         }
     }
 

@@ -3,9 +3,9 @@ package io.tailrace.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.cli.CommandLines;
-import io.tailrace.cli.CommandLines.Ran;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests YAML features, encodings and common typing and pasting errors in configuration files. */
 class ConfigFilesTest {
 
-    private static final String GOOD = """
+    private static final String VALID_CONFIG = """
             namespace: shop
             kafka:
               bootstrap-servers: 127.0.0.1:1
@@ -59,7 +59,7 @@ class ConfigFilesTest {
     void unicodeEncodingsAndLineEndsAreRead(String encoding) throws IOException {
         Charset charset = Charset.forName(encoding);
         Path secret = Files.writeString(directory.resolve("secret"), "\uFEFFs3cret\r\n", charset);
-        String text = GOOD + "  password: ${file:" + secret + "}\n";
+        String text = VALID_CONFIG + "  password: ${file:" + secret + "}\n";
         for (String saved : List.of(text, "\uFEFF" + text.replace("\n", "\r\n"), text.replace('\n', '\r'))) {
             TailraceConfig config = ConfigFile.read(Files.writeString(file(), saved, charset));
             assertThat(config.source().database()).isEqualTo("café");
@@ -69,7 +69,7 @@ class ConfigFilesTest {
 
     @Test
     void rejectsUnsupportedEncodingWithLineNumber() throws IOException {
-        Files.writeString(file(), GOOD, StandardCharsets.ISO_8859_1);
+        Files.writeString(file(), VALID_CONFIG, StandardCharsets.ISO_8859_1);
         assertThatThrownBy(() -> ConfigFile.read(file())).hasMessageContainingAll("line 5", "save the file as UTF-8");
     }
 
@@ -103,23 +103,24 @@ class ConfigFilesTest {
             })
     void syntaxErrorShowsLineAndFixButNoSecret(String lineAndAdvice) throws IOException {
         String[] parts = lineAndAdvice.split("\\|", -1);
-        Ran ran = check(GOOD + parts[0] + "\n", "-o", "json");
-        assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
-        assertThat(ran.out()).contains("\"line\" : 7", parts[1]).doesNotContain("s3cret");
+        CliResult result = check(VALID_CONFIG + parts[0] + "\n", "-o", "json");
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(result.out()).contains("\"line\" : 7", parts[1]).doesNotContain("s3cret");
     }
 
     @Test
     void checkReportsStartupProblems() throws IOException {
-        String text = GOOD.replace("kafka:\n", "kafka:\n  properties: {linger.ms: s3cret}\n") + """
+        String text =
+                VALID_CONFIG.replace("kafka:\n", "kafka:\n  properties: {linger.ms: s3cret}\n") + """
                 router:
                   state-directory: %s/state
                 executor:
                   webhooks:
                     notify: {url: "http://127.0.0.1:1/", headers: {X-Token: "s3cret\\u20AC"}}
                 """.formatted(file());
-        Ran ran = check(text);
-        assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
-        assertThat(ran.err())
+        CliResult result = check(text);
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(result.err())
                 .contains(
                         "line 3: kafka.properties.linger.ms",
                         "line 9: router.state-directory",
@@ -130,17 +131,17 @@ class ConfigFilesTest {
 
     @Test
     void checkCreatesNoDirectory() throws IOException {
-        assertThat(check(GOOD + "router: {state-directory: " + directory + "/a/b}")
-                        .exit())
+        assertThat(check(VALID_CONFIG + "router: {state-directory: " + directory + "/a/b}")
+                        .exitCode())
                 .isZero();
         assertThat(directory.toFile().list()).containsExactly("tailrace.yml");
     }
 
-    private Ran check(String text, String... options) throws IOException {
+    private CliResult check(String text, String... options) throws IOException {
         List<String> line = new ArrayList<>(
                 List.of("config", "check", "-c", Files.writeString(file(), text).toString()));
         line.addAll(List.of(options));
-        return CommandLines.tailrace(line.toArray(String[]::new));
+        return CliRunner.tailrace(line.toArray(String[]::new));
     }
 
     private Path file() {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.cli.CommandLines;
-import io.tailrace.cli.CommandLines.Ran;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -47,12 +47,12 @@ class KafkaPropertiesTest {
             security.protocol: SSL, ssl.keystore.location: pom.xml, ssl.keystore.password: s3cret | cannot be loaded
             """)
     void verbsAndPartsRejectInvalidPropertyByName(String properties, String expected) throws IOException {
-        Path file = file(directory, "127.0.0.1:1", properties);
-        Ran check = CommandLines.tailrace("config", "check", "-c", file.toString());
-        assertThat(check.exit()).isEqualTo(Exit.REFUSED);
+        Path file = writeConfig(directory, "127.0.0.1:1", properties);
+        CliResult check = CliRunner.tailrace("config", "check", "-c", file.toString());
+        assertThat(check.exitCode()).isEqualTo(ExitCodes.REFUSED);
         assertThat(check.err()).contains("kafka.properties.", expected).doesNotContain("s3cret");
         TailraceConfig config = ConfigFile.read(file);
-        assertThat(Server.KAFKA.ask(config).orElseThrow()).contains(expected);
+        assertThat(ServerProbe.KAFKA.probe(config).orElseThrow()).contains(expected);
         for (Part part : List.of(
                 new CdcEngine(config, new SimpleMeterRegistry(), Clock.systemUTC()),
                 new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC()),
@@ -65,12 +65,12 @@ class KafkaPropertiesTest {
 
     @Test
     void warnsAboutIgnoredProperties() throws IOException {
-        Path file = file(
+        Path file = writeConfig(
                 directory,
                 "127.0.0.1:1",
                 "acks: 1, enable.idempotence: true, value.serializer: no.Such, retries: 10, sasl.password: s3cret");
-        Ran check = CommandLines.tailrace("config", "check", "-c", file.toString());
-        assertThat(check.exit()).isEqualTo(Exit.DONE);
+        CliResult check = CliRunner.tailrace("config", "check", "-c", file.toString());
+        assertThat(check.exitCode()).isEqualTo(ExitCodes.OK);
         assertThat(check.err())
                 .contains("acks is ignored", "value.serializer is ignored", "sasl.password is not a property")
                 .doesNotContain("idempotence", "retries", "s3cret");
@@ -79,13 +79,13 @@ class KafkaPropertiesTest {
     @Test
     void reportsUnresolvableHostWithConfigKey() throws IOException {
         // An invalid address fails without a DNS query.
-        assertThat(Server.KAFKA
-                        .ask(ConfigFile.read(file(directory, "[1::1::1]:9092", "")))
+        assertThat(ServerProbe.KAFKA
+                        .probe(ConfigFile.read(writeConfig(directory, "[1::1::1]:9092", "")))
                         .orElseThrow())
                 .contains("no host of kafka.bootstrap-servers");
     }
 
-    static Path file(Path directory, String servers, String properties) throws IOException {
+    static Path writeConfig(Path directory, String servers, String properties) throws IOException {
         return Files.writeString(Files.createTempFile(directory, "tailrace", ".yml"), """
                 namespace: shop
                 source: {database: shop, user: app, port: 1}

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.Ask;
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.LastingProducer;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.LoginRetryingProducer;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
@@ -57,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 public class SecuredKafkaTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required";
     private static final String OAUTH = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
     private static final String STORE_PASSWORD = "s3cret-store";
@@ -70,7 +70,7 @@ public class SecuredKafkaTest {
     private static String sasl;
 
     /** Allows only a few topic settings, and does not name the rejected one in its error. */
-    public static final class Policy implements CreateTopicPolicy {
+    public static final class RestrictiveTopicPolicy implements CreateTopicPolicy {
         @Override
         public void validate(RequestMetadata request) {
             Set<String> allowed = request.topic().startsWith("strict")
@@ -113,16 +113,19 @@ public class SecuredKafkaTest {
                 .setting(
                         "listener.name.sasl.oauthbearer.sasl.jaas.config",
                         OAUTH + " unsecuredLoginStringClaim_sub=broker;")
-                .setting("create.topic.policy.class.name", Policy.class.getName())
+                .setting("create.topic.policy.class.name", RestrictiveTopicPolicy.class.getName())
                 .start();
-        try (Admin admin = Clients.admin(config(broker.bootstrapServers(), "").kafka())) {
+        try (Admin admin =
+                KafkaClients.admin(config(broker.bootstrapServers(), "").kafka())) {
             admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
                             "app", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), "s3cret-new")))
                     .all()
                     .get();
         }
-        await().atMost(PATIENCE)
-                .until(() -> Server.KAFKA.ask(config(sasl, scram("s3cret-new"))).isEmpty());
+        await().atMost(TIMEOUT)
+                .until(() -> ServerProbe.KAFKA
+                        .probe(config(sasl, scram("s3cret-new")))
+                        .isEmpty());
     }
 
     @AfterAll
@@ -132,14 +135,15 @@ public class SecuredKafkaTest {
 
     @Test
     void failedLoginReportsCauseAndConfigKey() throws IOException {
-        assertThat(refusal(config(sasl, scram("s3cret-old"))))
+        assertThat(awaitProbeError(config(sasl, scram("s3cret-old"))))
                 .contains("invalid credentials", "kafka.properties.sasl.jaas.config")
                 .doesNotContain("s3cret");
-        assertThat(refusal(config(sasl, scram("s3cret-new").replace("256", "512"))))
+        assertThat(awaitProbeError(config(sasl, scram("s3cret-new").replace("256", "512"))))
                 .contains("kafka.properties.sasl.mechanism");
-        assertThat(refusal(config(broker.bootstrapServers(), scram("s3cret-new"))))
+        assertThat(awaitProbeError(config(broker.bootstrapServers(), scram("s3cret-new"))))
                 .contains("kafka.properties.security.protocol");
-        assertThat(refusal(config(tls, pem("known", "unknown")))).contains("kafka.properties.ssl.truststore.location");
+        assertThat(awaitProbeError(config(tls, pem("known", "unknown"))))
+                .contains("kafka.properties.ssl.truststore.location");
     }
 
     @Test
@@ -151,7 +155,7 @@ public class SecuredKafkaTest {
                         "speaks SSL or SASL_SSL,",
                         config(sasl, ""),
                         "speaks SASL_PLAINTEXT,")
-                .forEach((config, expected) -> await().atMost(PATIENCE)
+                .forEach((config, expected) -> await().atMost(TIMEOUT)
                         .untilAsserted(
                                 () -> assertThat(KafkaErrors.describe(new TimeoutException("late"), config.kafka()))
                                         .contains(expected, "security.protocol")));
@@ -161,17 +165,18 @@ public class SecuredKafkaTest {
     void runningClientsUseRotatedPassword() throws IOException {
         Path file = Files.writeString(directory.resolve("password"), "s3cret-old\n");
         TailraceConfig config = config(sasl, scram("${file:" + file + "}"));
-        LastingProducer producer = new LastingProducer(ClientSettings.producer(config.kafka()));
+        LoginRetryingProducer producer = new LoginRetryingProducer(ClientSettings.producer(config.kafka()));
         ProducerRecord<byte[], byte[]> record = new ProducerRecord<>("rotated", new byte[1]);
-        try (Admin admin = Clients.admin(config.kafka())) {
-            assertThatThrownBy(() -> Ask.await(admin.listTopics().names())).isInstanceOf(AuthenticationException.class);
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            assertThatThrownBy(() -> AdminCalls.await(admin.listTopics().names()))
+                    .isInstanceOf(AuthenticationException.class);
             Files.writeString(file, "s3cret-new\n");
             awaitLogin(admin);
-            Ask.await(admin.createTopics(List.of(new NewTopic("rotated", 1, (short) 1)))
+            AdminCalls.await(admin.createTopics(List.of(new NewTopic("rotated", 1, (short) 1)))
                     .all());
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptions()
-                    .until(() -> Ask.await(producer.send(record, (written, failed) -> {}))
+                    .until(() -> AdminCalls.await(producer.send(record, (written, failed) -> {}))
                             .hasOffset());
         } finally {
             producer.close(Duration.ZERO);
@@ -182,8 +187,9 @@ public class SecuredKafkaTest {
     void runningClientUsesRotatedPemFiles() throws IOException {
         Path file = Files.copy(directory.resolve("unknown"), directory.resolve("rotating"));
         try (Admin admin =
-                Clients.admin(config(tls, pem("rotating", "rotating")).kafka())) {
-            assertThatThrownBy(() -> Ask.await(admin.listTopics().names())).isInstanceOf(AuthenticationException.class);
+                KafkaClients.admin(config(tls, pem("rotating", "rotating")).kafka())) {
+            assertThatThrownBy(() -> AdminCalls.await(admin.listTopics().names()))
+                    .isInstanceOf(AuthenticationException.class);
             Files.copy(directory.resolve("known"), file, StandardCopyOption.REPLACE_EXISTING);
             awaitLogin(admin);
         }
@@ -211,17 +217,19 @@ public class SecuredKafkaTest {
         issuer.start();
         try {
             Path file = Files.writeString(directory.resolve("client-secret"), "s3cret-0");
-            TailraceConfig config =
-                    config(sasl, """
+            TailraceConfig config = config(sasl, """
                     security.protocol: SASL_PLAINTEXT, sasl.mechanism: OAUTHBEARER, sasl.jaas.config: '%s;', \
                     sasl.oauthbearer.token.endpoint.url: 'http://127.0.0.1:%s/token', \
                     sasl.oauthbearer.jwt.validator.class: '%s', \
                     sasl.oauthbearer.client.credentials.client.id: app, \
                     sasl.oauthbearer.client.credentials.client.secret: '${file:%s}'\
-                    """.formatted(OAUTH, issuer.getAddress().getPort(), Unsigned.class.getName(), file));
-            assertThat(refusal(config)).contains("401", "kafka.properties.sasl").doesNotContain("s3cret");
+                    """.formatted(
+                            OAUTH, issuer.getAddress().getPort(), UnsignedTokenValidator.class.getName(), file));
+            assertThat(awaitProbeError(config))
+                    .contains("401", "kafka.properties.sasl")
+                    .doesNotContain("s3cret");
             Files.writeString(file, "s3cret-1");
-            try (Admin admin = Clients.admin(config.kafka())) {
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
                 awaitLogin(admin);
             }
         } finally {
@@ -230,7 +238,7 @@ public class SecuredKafkaTest {
     }
 
     /** Accepts unsigned tokens, which the client's default validator rejects. */
-    public static final class Unsigned implements JwtValidator {
+    public static final class UnsignedTokenValidator implements JwtValidator {
         @Override
         public OAuthBearerToken validate(String token) {
             return new OAuthBearerUnsecuredJws(token, "sub", "scope");
@@ -243,35 +251,37 @@ public class SecuredKafkaTest {
         try (OutboxRouter router = new OutboxRouter(
                 config(sasl, scram("${file:" + file + "}")), new SimpleMeterRegistry(), Clock.systemUTC())) {
             router.start();
-            await().atMost(PATIENCE).until(router::health, Health::isReady);
+            await().atMost(TIMEOUT).until(router::health, Health::isReady);
         }
     }
 
     @Test
     void refusesToStartIfPolicyRejectsRetention() throws IOException {
-        try (Admin admin = Clients.admin(config(broker.bootstrapServers(), "").kafka())) {
+        try (Admin admin =
+                KafkaClients.admin(config(broker.bootstrapServers(), "").kafka())) {
             TopicSpec forever = new TopicSpec("strict", 1, 1, 1, TopicSpec.Cleanup.DELETE, TopicSpec.FOREVER, 1000);
-            assertThatThrownBy(() -> new TopicKeeper(admin, broker.bootstrapServers(), true).ensure(List.of(forever)))
+            assertThatThrownBy(
+                            () -> new TopicProvisioner(admin, broker.bootstrapServers(), true).ensure(List.of(forever)))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("refuses retention.ms=-1 (not allowed here)");
-            assertThat(Ask.await(admin.listTopics().names())).doesNotContain("strict");
+            assertThat(AdminCalls.await(admin.listTopics().names())).doesNotContain("strict");
         }
     }
 
     private static void awaitLogin(Admin admin) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
-                .untilAsserted(() -> Ask.await(admin.listTopics().names()));
+                .untilAsserted(() -> AdminCalls.await(admin.listTopics().names()));
     }
 
-    private static String refusal(TailraceConfig config) {
+    private static String awaitProbeError(TailraceConfig config) {
         // The probe has a short timeout, so retry until the broker responds.
-        return await().atMost(PATIENCE)
-                .until(() -> Server.KAFKA.ask(config).orElseThrow(), said -> !said.contains("running"));
+        return await().atMost(TIMEOUT)
+                .until(() -> ServerProbe.KAFKA.probe(config).orElseThrow(), message -> !message.contains("running"));
     }
 
     private static TailraceConfig config(String servers, String properties) throws IOException {
-        return ConfigFile.read(KafkaPropertiesTest.file(directory, servers, properties));
+        return ConfigFile.read(KafkaPropertiesTest.writeConfig(directory, servers, properties));
     }
 
     private static String scram(String password) {
@@ -304,14 +314,14 @@ public class SecuredKafkaTest {
         KeyStore store = KeyStore.getInstance(directory.resolve(name + ".p12").toFile(), STORE_PASSWORD.toCharArray());
         return Files.writeString(
                 directory.resolve(name),
-                block(
+                pemBlock(
                                 "PRIVATE KEY",
                                 store.getKey("key", STORE_PASSWORD.toCharArray())
                                         .getEncoded())
-                        + block("CERTIFICATE", store.getCertificate("key").getEncoded()));
+                        + pemBlock("CERTIFICATE", store.getCertificate("key").getEncoded()));
     }
 
-    private static String block(String kind, byte[] content) {
+    private static String pemBlock(String kind, byte[] content) {
         return "-----BEGIN %1$s-----%n%2$s%n-----END %1$s-----%n"
                 .formatted(kind, Base64.getMimeEncoder().encodeToString(content));
     }

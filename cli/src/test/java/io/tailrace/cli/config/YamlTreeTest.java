@@ -46,18 +46,18 @@ class YamlTreeTest {
     @Test
     void rejectsDuplicateKey() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "http:\n  port: 1\n  host: x\n  port: 2\n"))
-                .isInstanceOf(ConfigRefused.class)
+                .isInstanceOf(InvalidConfigException.class)
                 .hasMessageContaining("line 4: http.port: is defined twice (line 2)");
     }
 
     @Test
     void reportsInvalidYamlByLineWithoutQuotingIt() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "source:\n  password: 's3cret\n"))
-                .isInstanceOf(ConfigRefused.class)
+                .isInstanceOf(InvalidConfigException.class)
                 .hasMessageContaining("line 2: ")
                 .hasMessageNotContaining("s3cret");
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "- a\n- b\n"))
-                .isInstanceOf(ConfigRefused.class)
+                .isInstanceOf(InvalidConfigException.class)
                 .hasMessageStartingWith("f.yml: must contain one key per line");
     }
 }

@@ -22,21 +22,21 @@ class LogLinesTest {
 
     @Test
     void rowDataCannotForgeLogLines() throws Exception {
-        String written =
-                written("Command failed: key={}", FORGED, new IllegalStateException(FORGED, new Exception(FORGED)));
-        List<String> lines = written.lines().toList();
+        String formatted =
+                formatted("Command failed: key={}", FORGED, new IllegalStateException(FORGED, new Exception(FORGED)));
+        List<String> lines = formatted.lines().toList();
         assertThat(lines.get(0))
                 .contains("WARN  here Command failed: key=k 19:10:00.000 ERROR EngineState Engine FAILED");
         assertThat(lines.subList(1, lines.size()))
                 .isNotEmpty()
                 .allMatch(line -> line.startsWith(" ") || line.startsWith("\t"));
-        assertThat(written)
+        assertThat(formatted)
                 .doesNotContain("\r", "\u0085", "\u2028", "\u009B", "\u202E")
                 .contains("\tat " + LogLinesTest.class.getName());
-        assertThat(written("plain", null, null).lines()).hasSize(1);
+        assertThat(formatted("plain", null, null).lines()).hasSize(1);
     }
 
-    private static String written(String message, @Nullable String argument, @Nullable Throwable thrown)
+    private static String formatted(String message, @Nullable String argument, @Nullable Throwable error)
             throws Exception {
         LoggerContext context = new LoggerContext();
         try {
@@ -47,7 +47,7 @@ class LogLinesTest {
             ConsoleAppender<ILoggingEvent> console = (ConsoleAppender<ILoggingEvent>)
                     context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("STDERR");
             Encoder<ILoggingEvent> encoder = console.getEncoder();
-            LoggingEvent event = new LoggingEvent("", logger, Level.WARN, message, thrown, new Object[] {argument});
+            LoggingEvent event = new LoggingEvent("", logger, Level.WARN, message, error, new Object[] {argument});
             return new String(encoder.encode(event), StandardCharsets.UTF_8);
         } finally {
             context.stop();

@@ -19,7 +19,7 @@ class StandardOutputTest {
 
         out.writer().print("Müller");
 
-        assertThat(out.isWritten()).isTrue();
+        assertThat(out.tryFlush()).isTrue();
         assertThat(bytes.toString(StandardCharsets.UTF_8)).isEqualTo("Müller");
     }
 
@@ -31,7 +31,7 @@ class StandardOutputTest {
 
             out.writer().println("[]");
 
-            assertThat(out.isWritten()).isFalse();
+            assertThat(out.tryFlush()).isFalse();
         }
     }
 }

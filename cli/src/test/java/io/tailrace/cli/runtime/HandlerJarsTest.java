@@ -39,7 +39,7 @@ class HandlerJarsTest {
     Path directory;
 
     /** Declared as a service by one test. */
-    public static final class OwnMapper implements PayloadMapper {
+    public static final class CustomMapper implements PayloadMapper {
         @Override
         public ObjectMapper objectMapper() {
             return new ObjectMapper();
@@ -71,28 +71,30 @@ class HandlerJarsTest {
 
     @Test
     void rejectsJarWithUndiscoverableHandlers() throws IOException {
-        refused(jar(Map.of("shop/Ship.class", code("Ship"))), "shop.Ship is not declared", SERVICE);
-        refused(jar(Map.of("shop/Ship.class", code("Ship"), SERVICE + ".txt", text("shop.Ship"))), "is not declared");
-        refused(jar(Map.of("BOOT-INF/classes/shop/Ship.class", code("Ship"))), "Spring Boot");
-        refused(
-                jar(Map.of("BOOT-INF/classes/shop/Ship.class", code("Ship"), SERVICE, text("shop.Ship"))),
+        assertRefused(jar(Map.of("shop/Ship.class", classBytes("Ship"))), "shop.Ship is not declared", SERVICE);
+        assertRefused(
+                jar(Map.of("shop/Ship.class", classBytes("Ship"), SERVICE + ".txt", text("shop.Ship"))),
+                "is not declared");
+        assertRefused(jar(Map.of("BOOT-INF/classes/shop/Ship.class", classBytes("Ship"))), "Spring Boot");
+        assertRefused(
+                jar(Map.of("BOOT-INF/classes/shop/Ship.class", classBytes("Ship"), SERVICE, text("shop.Ship"))),
                 "Spring Boot");
-        refused(jar(Map.of("classes/shop/Ship.class", code("Ship"))), "its path in the jar");
-        refused(Files.writeString(directory.resolve("cut.jar"), "PK"), "cannot be read as a jar");
-        refused(directory, "followed by /*");
+        assertRefused(jar(Map.of("classes/shop/Ship.class", classBytes("Ship"))), "its path in the jar");
+        assertRefused(Files.writeString(directory.resolve("cut.jar"), "PK"), "cannot be read as a jar");
+        assertRefused(directory, "followed by /*");
     }
 
     @Test
     void reportsUnusableDeclaredHandler() throws IOException {
-        refused(jar(Map.of(SERVICE, text("shop.Gone"))), "Provider shop.Gone not found", "(declared in jar:");
-        refused(jar(Map.of(SERVICE, text("\uFEFFshop.Ship"))), "byte order mark");
-        byte[] newer = code("Ship");
+        assertRefused(jar(Map.of(SERVICE, text("shop.Gone"))), "Provider shop.Gone not found", "(declared in jar:");
+        assertRefused(jar(Map.of(SERVICE, text("\uFEFFshop.Ship"))), "byte order mark");
+        byte[] newer = classBytes("Ship");
         newer[7] = 124;
-        refused(
+        assertRefused(
                 jar(Map.of("shop/Ship.class", newer, SERVICE, text("shop.Ship"))),
                 "shop.Ship is compiled for Java 80",
                 "--release");
-        assertThatThrownBy(() -> load(jar(Map.of("shop/Fail.class", code("Fail"), SERVICE, text("shop.Fail")))))
+        assertThatThrownBy(() -> load(jar(Map.of("shop/Fail.class", classBytes("Fail"), SERVICE, text("shop.Fail")))))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("shop.Fail.names");
     }
@@ -103,8 +105,13 @@ class HandlerJarsTest {
             throws IOException {
         TailraceConfig config = ConfigFile.read(
                 "f.yml", "{namespace: a, source: {database: a, user: a}, kafka: {bootstrap-servers: '127.0.0.1:1'}}");
-        HandlerJars jars = load(
-                jar(Map.of("shop/Ship.class", code("Ship"), "shop/Bill.class", code("Bill"), SERVICE, text(declared))));
+        HandlerJars jars = load(jar(Map.of(
+                "shop/Ship.class",
+                classBytes("Ship"),
+                "shop/Bill.class",
+                classBytes("Bill"),
+                SERVICE,
+                text(declared))));
         assertThat(jars.handlers().names()).containsExactly("ship");
         assertThat(jars.applyTo(config).executor().onMissingHandler()).isEqualTo(policy);
     }
@@ -112,16 +119,16 @@ class HandlerJarsTest {
     @Test
     void acceptsJarWithOnlyPayloadMapper() throws IOException {
         HandlerJars jars = load(
-                jar(Map.of("META-INF/services/" + PayloadMapper.class.getName(), text(OwnMapper.class.getName()))));
+                jar(Map.of("META-INF/services/" + PayloadMapper.class.getName(), text(CustomMapper.class.getName()))));
         assertThat(jars.warnings()).isEmpty();
         assertThat(jars.handlers().objectMapper()).isPresent();
     }
 
-    private void refused(Path entry, String... words) {
+    private void assertRefused(Path entry, String... fragments) {
         assertThatThrownBy(() -> load(entry))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining(entry.toString())
-                .hasMessageContainingAll(words);
+                .hasMessageContainingAll(fragments);
     }
 
     private HandlerJars load(Path entry) throws IOException {
@@ -142,7 +149,7 @@ class HandlerJarsTest {
         return jar;
     }
 
-    private static byte[] code(String name) throws IOException {
+    private static byte[] classBytes(String name) throws IOException {
         return Files.readAllBytes(classes.resolve(name + ".class"));
     }
 

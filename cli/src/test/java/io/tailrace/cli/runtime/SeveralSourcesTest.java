@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.cli.CommandLines;
-import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -46,25 +46,27 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class SeveralSourcesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private final Repair repair = new Repair();
+    private final RecordingHandler handler = new RecordingHandler();
 
     @TempDir
     Path directory;
 
     @Test
     void failedEngineDoesNotAffectOthersAndRecoversAfterRepair(Stack stack) throws Exception {
-        String fine = stack.database();
+        String healthy = stack.database();
         String altered = stack.anotherDatabase("altered");
         String down = stack.anotherDatabase("down");
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
-            Path file = file(stack, source(stack, fine), source(stack, altered), source(proxy.port(), down));
+            Path file = writeConfig(stack, source(stack, healthy), source(stack, altered), source(proxy.port(), down));
             TailraceConfig config = ConfigFile.read(file);
-            assertThat(CommandLines.tailrace("db", "migrate", "-c", file.toString()))
-                    .satisfies(ran -> assertThat(ran.exit()).as(ran.err()).isZero())
-                    .satisfies(ran -> assertThat(ran.out()).contains(fine + ": created slot", down + ": created slot"));
+            assertThat(CliRunner.tailrace("db", "migrate", "-c", file.toString()))
+                    .satisfies(result ->
+                            assertThat(result.exitCode()).as(result.err()).isZero())
+                    .satisfies(result ->
+                            assertThat(result.out()).contains(healthy + ": created slot", down + ": created slot"));
             execute(
                     stack,
                     altered,
@@ -72,35 +74,35 @@ class SeveralSourcesTest {
             proxy.refuse();
             proxy.cutAll();
 
-            try (Part engines = PartPerSource.of(
-                    config, one -> PartName.engine(one, registry, Clock.systemUTC()), Duration.ofMillis(500))) {
+            try (Part engines = MultiSourcePart.of(
+                    config, one -> PartType.createEngine(one, registry, Clock.systemUTC()), Duration.ofMillis(500))) {
                 engines.start();
-                await().atMost(PATIENCE).until(() -> !engines.health().detail().contains("source " + fine + " is"));
+                await().atMost(TIMEOUT).until(() -> !engines.health().detail().contains("source " + healthy + " is"));
                 Health health = engines.health();
                 assertThat(health.state()).isEqualTo(State.WAITING);
                 assertThat(health.detail())
                         .contains("source " + altered + " is failed refused:", "source " + down + " is waiting")
                         .doesNotContain("\n");
-                insertEvent(stack, fine);
-                awaitEventsOf(stack, config, fine);
+                insertEvent(stack, healthy);
+                awaitEventsOf(stack, config, healthy);
 
                 insertEvent(stack, down);
                 proxy.resume();
-                awaitEventsOf(stack, config, fine, down);
-                await().atMost(PATIENCE).until(() -> !engines.health().detail().contains("source " + down + " is"));
+                awaitEventsOf(stack, config, healthy, down);
+                await().atMost(TIMEOUT).until(() -> !engines.health().detail().contains("source " + down + " is"));
                 assertThat(engines.health().detail()).contains("source " + altered + " is failed");
                 assertThat(registry.find("tailrace.engine.rows").counters().stream()
                                 .filter(rows -> rows.count() == 1)
                                 .map(rows -> rows.getId().getTag("slot")))
-                        .containsExactlyInAnyOrder(slot(config, fine), slot(config, down));
+                        .containsExactlyInAnyOrder(slot(config, healthy), slot(config, down));
 
                 execute(
                         stack,
                         altered,
                         "ALTER PUBLICATION %s SET (publish = 'insert')".formatted(slot(config, altered)));
-                await().atMost(PATIENCE).until(() -> engines.health().isReady());
+                await().atMost(TIMEOUT).until(() -> engines.health().isReady());
                 insertEvent(stack, altered);
-                awaitEventsOf(stack, config, fine, down, altered);
+                awaitEventsOf(stack, config, healthy, down, altered);
                 assertThat(registry.get("tailrace.engine.position.lsn")
                                 .tag("slot", slot(config, altered))
                                 .gauge()
@@ -115,8 +117,8 @@ class SeveralSourcesTest {
     void refusesStartIfNoSourceCanStart(Stack stack) throws Exception {
         String one = stack.database();
         String other = stack.anotherDatabase("other");
-        TailraceConfig config = ConfigFile.read(file(stack, source(stack, one), source(stack, other)));
-        try (Part engines = PartName.ENGINE.make(config, Handlers.none(), registry, Clock.systemUTC())) {
+        TailraceConfig config = ConfigFile.read(writeConfig(stack, source(stack, one), source(stack, other)));
+        try (Part engines = PartType.ENGINE.create(config, Handlers.none(), registry, Clock.systemUTC())) {
             assertThatThrownBy(engines::start)
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("source " + one + ": ")
@@ -130,24 +132,24 @@ class SeveralSourcesTest {
         String one = stack.database();
         String other = stack.anotherDatabase("other");
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
-            Path file = file(stack, source(stack, one), source(stack, other));
+            Path file = writeConfig(stack, source(stack, one), source(stack, other));
             TailraceConfig direct = ConfigFile.read(file);
-            TailraceConfig proxied = direct.of(List.of(direct.sources().get(0), through(proxy, direct, other)));
-            assertThat(CommandLines.tailrace("db", "migrate", "-c", file.toString())
-                            .exit())
+            TailraceConfig proxied = direct.of(List.of(direct.sources().get(0), viaProxy(proxy, direct, other)));
+            assertThat(CliRunner.tailrace("db", "migrate", "-c", file.toString())
+                            .exitCode())
                     .isZero();
             for (String database : List.of(one, other)) {
                 execute(stack, database, "CREATE TABLE effect (name text, source text)");
             }
-            Handlers handlers = Handlers.of(repair);
+            Handlers handlers = Handlers.of(handler);
             try (RunningParts running = new RunningParts(
                             List.of(
-                                    PartName.ENGINE.make(direct, handlers, registry, Clock.systemUTC()),
-                                    PartName.ROUTER.make(direct, handlers, registry, Clock.systemUTC()),
-                                    PartName.EXECUTOR.make(proxied, handlers, registry, Clock.systemUTC())),
-                            Lifetime.STOP_WITHIN)
+                                    PartType.ENGINE.create(direct, handlers, registry, Clock.systemUTC()),
+                                    PartType.ROUTER.create(direct, handlers, registry, Clock.systemUTC()),
+                                    PartType.EXECUTOR.create(proxied, handlers, registry, Clock.systemUTC())),
+                            GracefulShutdown.STOP_TIMEOUT)
                     .start()) {
-                await().atMost(PATIENCE).until(running::areReady);
+                await().atMost(TIMEOUT).until(running::areReady);
                 proxy.refuse();
                 proxy.cutAll();
                 insertCommands(stack, other, "far", 4);
@@ -159,20 +161,20 @@ class SeveralSourcesTest {
                 assertThat(count(stack, one, "SELECT count(*) FROM effect WHERE name = 'far'"))
                         .isZero();
 
-                repair.isDue.set(true);
+                handler.shouldFail.set(true);
                 insertCommands(stack, one, "broken", 1);
                 insertCommands(stack, other, "broken", 1);
                 for (String database : List.of(one, other)) {
                     awaitCount(
                             stack, database, "SELECT count(*) FROM tailrace.internal_command WHERE status = 'DEAD'", 1);
                 }
-                theVerbsKnowTheSources(file, one, other);
-                repair.isDue.set(false);
+                assertVerbsSelectSource(file, one, other);
+                handler.shouldFail.set(false);
                 replay(file, one, "--source", one);
                 awaitEffects(stack, one, "broken", 1);
                 assertThat(count(stack, other, "SELECT count(*) FROM effect WHERE name = 'broken'"))
                         .isZero();
-                leavesAlone(file, awaitLetter(file, other), one);
+                assertOtherSourceIsIgnored(file, awaitDeadLetter(file, other), one);
                 replay(file, other);
                 awaitEffects(stack, other, "broken", 1);
                 for (String database : List.of(one, other)) {
@@ -184,18 +186,18 @@ class SeveralSourcesTest {
         }
     }
 
-    private static void theVerbsKnowTheSources(Path file, String one, String other) {
-        Ran unsaid = CommandLines.tailrace("commands", "count", "-c", file.toString());
-        assertThat(unsaid.exit()).isEqualTo(Exit.USAGE);
-        assertThat(unsaid.err()).contains("select one with --source (%s, %s)".formatted(one, other));
-        Ran unknown = CommandLines.tailrace("commands", "count", "--source", "x", "-c", file.toString());
-        assertThat(unknown.exit()).isEqualTo(Exit.USAGE);
+    private static void assertVerbsSelectSource(Path file, String one, String other) {
+        CliResult withoutSource = CliRunner.tailrace("commands", "count", "-c", file.toString());
+        assertThat(withoutSource.exitCode()).isEqualTo(ExitCodes.USAGE);
+        assertThat(withoutSource.err()).contains("select one with --source (%s, %s)".formatted(one, other));
+        CliResult unknown = CliRunner.tailrace("commands", "count", "--source", "x", "-c", file.toString());
+        assertThat(unknown.exitCode()).isEqualTo(ExitCodes.USAGE);
         assertThat(unknown.err()).contains("there is no source 'x' (%s, %s)".formatted(one, other));
-        Ran said = CommandLines.tailrace("commands", "count", "--source", other, "-c", file.toString());
+        CliResult withSource = CliRunner.tailrace("commands", "count", "--source", other, "-c", file.toString());
         // The counts differ between the sources, so they identify the selected one.
-        assertThat(said.out()).containsPattern("completed +4").containsPattern("dead +1");
-        Ran status = CommandLines.tailrace("status", "-c", file.toString());
-        assertThat(status.exit()).as(status.err()).isZero();
+        assertThat(withSource.out()).containsPattern("completed +4").containsPattern("dead +1");
+        CliResult status = CliRunner.tailrace("status", "-c", file.toString());
+        assertThat(status.exitCode()).as(status.err()).isZero();
         assertThat(status.out())
                 .containsPattern(one + " slot +\\S+, active")
                 .containsPattern(other + " slot +\\S+, active")
@@ -203,25 +205,25 @@ class SeveralSourcesTest {
                 .containsPattern(other + " commands +0 pending, 4 completed, 1 dead");
     }
 
-    private static void leavesAlone(Path file, String letter, String source) {
+    private static void assertOtherSourceIsIgnored(Path file, String letter, String source) {
         for (String verb : List.of("skip", "discard")) {
-            Ran ran = CommandLines.tailrace("dlq", verb, letter, "--source", source, "-c", file.toString());
-            assertThat(ran.exit()).as(ran.out()).isEqualTo(Exit.FAILED);
-            assertThat(ran.err()).contains("no dead letter of row " + letter + " was processed");
+            CliResult result = CliRunner.tailrace("dlq", verb, letter, "--source", source, "-c", file.toString());
+            assertThat(result.exitCode()).as(result.out()).isEqualTo(ExitCodes.FAILED);
+            assertThat(result.err()).contains("no dead letter of row " + letter + " was processed");
         }
     }
 
     /** Waits for the only dead letter of a source and returns its id. */
-    private static String awaitLetter(Path file, String of) {
-        return await().atMost(PATIENCE)
+    private static String awaitDeadLetter(Path file, String source) {
+        return await().atMost(TIMEOUT)
                 .until(
-                        () -> CommandLines.tailrace(
+                        () -> CliRunner.tailrace(
                                         "dlq",
                                         "list",
                                         "--of",
                                         "commands",
                                         "--source",
-                                        of,
+                                        source,
                                         "-o",
                                         "json",
                                         "-c",
@@ -239,17 +241,17 @@ class SeveralSourcesTest {
      * Waits for the source's dead letter, replays with the given options, and asserts that exactly one row was
      * replayed.
      */
-    private static void replay(Path file, String of, String... more) {
-        awaitLetter(file, of);
+    private static void replay(Path file, String source, String... options) {
+        awaitDeadLetter(file, source);
         String[] line = {"dlq", "replay", "--of", "commands", "--all", "-c", file.toString()};
-        String[] all = Arrays.copyOf(line, line.length + more.length);
-        System.arraycopy(more, 0, all, line.length, more.length);
-        Ran replayed = CommandLines.tailrace(all);
-        assertThat(replayed.exit()).as(replayed.out() + replayed.err()).isZero();
+        String[] all = Arrays.copyOf(line, line.length + options.length);
+        System.arraycopy(options, 0, all, line.length, options.length);
+        CliResult replayed = CliRunner.tailrace(all);
+        assertThat(replayed.exitCode()).as(replayed.out() + replayed.err()).isZero();
         assertThat(replayed.err()).contains("1 replayed");
     }
 
-    private Path file(Stack stack, String... sources) throws IOException {
+    private Path writeConfig(Stack stack, String... sources) throws IOException {
         String text = """
                 namespace: %s
                 sources:
@@ -273,8 +275,8 @@ class SeveralSourcesTest {
                 .formatted(port, database);
     }
 
-    private static SourceConfig through(TcpProxy proxy, TailraceConfig config, String name) {
-        SourceConfig direct = named(config, name).source();
+    private static SourceConfig viaProxy(TcpProxy proxy, TailraceConfig config, String name) {
+        SourceConfig direct = configOf(config, name).source();
         return new SourceConfig(
                 direct.host(),
                 proxy.port(),
@@ -286,10 +288,10 @@ class SeveralSourcesTest {
     }
 
     private static String slot(TailraceConfig config, String name) {
-        return named(config, name).slot();
+        return configOf(config, name).slot();
     }
 
-    private static TailraceConfig named(TailraceConfig config, String name) {
+    private static TailraceConfig configOf(TailraceConfig config, String name) {
         return config.eachSource().stream()
                 .filter(one -> one.source().name().equals(name))
                 .findFirst()
@@ -298,12 +300,12 @@ class SeveralSourcesTest {
 
     private static void awaitEventsOf(Stack stack, TailraceConfig config, String... databases) {
         Set<String> sources = Arrays.stream(databases)
-                .map(database -> named(config, database).ceSource())
+                .map(database -> configOf(config, database).ceSource())
                 .collect(Collectors.toSet());
         assertThat(stack
                         .reader()
                         .awaitCount(
-                                databases.length, PATIENCE, config.topicNames().rawEvents())
+                                databases.length, TIMEOUT, config.topicNames().rawEvents())
                         .stream()
                         .map(read -> TopicReader.header(read, "ce_source")))
                 .containsExactlyInAnyOrderElementsOf(sources);
@@ -326,7 +328,7 @@ class SeveralSourcesTest {
     }
 
     private static void awaitCount(Stack stack, String database, String query, int count) {
-        await().atMost(PATIENCE).until(() -> count(stack, database, query) == count);
+        await().atMost(TIMEOUT).until(() -> count(stack, database, query) == count);
     }
 
     private static int count(Stack stack, String database, String query) throws SQLException {
@@ -348,9 +350,9 @@ class SeveralSourcesTest {
     }
 
     /** Records each command through the command's own connection, or fails on demand. */
-    private static final class Repair implements CommandHandler {
+    private static final class RecordingHandler implements CommandHandler {
 
-        private final AtomicBoolean isDue = new AtomicBoolean();
+        private final AtomicBoolean shouldFail = new AtomicBoolean();
 
         @Override
         public Set<String> names() {
@@ -359,7 +361,7 @@ class SeveralSourcesTest {
 
         @Override
         public Result handle(CommandContext command) throws SQLException {
-            if (isDue.get()) {
+            if (shouldFail.get()) {
                 return Result.failure("to be repaired");
             }
             try (PreparedStatement insert =

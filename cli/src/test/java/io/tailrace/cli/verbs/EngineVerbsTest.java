@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.cli.CommandLines;
-import io.tailrace.cli.CommandLines.Ran;
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -41,43 +41,43 @@ class EngineVerbsTest {
                 topics: {partitions: 2, replication: 1, min-insync-replicas: 1}
                 """.formatted(
                         stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
-        Ran migrated = verb(config, "db", "migrate", "--grant-insert-to", "postgres");
-        assertThat(migrated.exit()).isZero();
+        CliResult migrated = runVerb(config, "db", "migrate", "--grant-insert-to", "postgres");
+        assertThat(migrated.exitCode()).isZero();
         assertThat(migrated.err()).contains("REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(");
         captureOneRow(stack, config);
-        assertThat(verb(config, "engine", "check").exit()).isZero();
-        assertThat(verb(config, "db", "migrate").exit()).isZero();
+        assertThat(runVerb(config, "engine", "check").exitCode()).isZero();
+        assertThat(runVerb(config, "db", "migrate").exitCode()).isZero();
         String slot = "tailrace_" + stack.namespace() + "_" + stack.database();
         // The slot may stay active briefly after the engine disconnects.
         await().ignoreExceptions()
                 .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> stack.execute("SELECT pg_drop_replication_slot('" + slot + "')"));
-        Ran gone = verb(config, "db", "migrate");
-        assertThat(gone.exit()).isEqualTo(Exit.REFUSED);
+        CliResult gone = runVerb(config, "db", "migrate");
+        assertThat(gone.exitCode()).isEqualTo(ExitCodes.REFUSED);
         assertThat(gone.err()).contains("no longer exists", "tailrace engine recover --from-table");
         stack.execute(
                 "INSERT INTO tailrace.outbox (event_name) VALUES ('in.the-gap')",
                 "SELECT pg_create_logical_replication_slot('" + slot + "', 'pgoutput')");
 
-        assertSaid(verb(config, "db", "migrate"));
-        assertSaid(verb(config, "db", "check"));
-        assertSaid(verb(config, "status"));
-        assertSaid(verb(config, "status", "-o", "json"));
-        assertSaid(verb(config, "engine", "check"));
-        assertSaid(verb(config, "engine", "check", "-o", "json"));
+        assertReportsRecreatedSlot(runVerb(config, "db", "migrate"));
+        assertReportsRecreatedSlot(runVerb(config, "db", "check"));
+        assertReportsRecreatedSlot(runVerb(config, "status"));
+        assertReportsRecreatedSlot(runVerb(config, "status", "-o", "json"));
+        assertReportsRecreatedSlot(runVerb(config, "engine", "check"));
+        assertReportsRecreatedSlot(runVerb(config, "engine", "check", "-o", "json"));
 
-        JsonNode dry = json(verb(config, "engine", "recover", "--from-table", "--dry-run", "-o", "json"));
+        JsonNode dry = json(runVerb(config, "engine", "recover", "--from-table", "--dry-run", "-o", "json"));
         assertThat(dry.at("/events/lacking").asInt()).isEqualTo(1);
         assertThat(dry.at("/position").isNull()).isTrue();
-        Ran recovered = verb(config, "engine", "recover", "--from-table", "--note", "a test");
-        assertThat(recovered.exit()).isZero();
+        CliResult recovered = runVerb(config, "engine", "recover", "--from-table", "--note", "a test");
+        assertThat(recovered.exitCode()).isZero();
         assertThat(recovered.out()).contains("published 1 events and 0 commands");
-        assertThat(verb(config, "engine", "check").exit()).isZero();
-        assertThat(verb(config, "db", "check").exit()).isZero();
-        assertThat(verb(config, "status").out()).contains("not refused");
-        assertThat(verb(config, "engine", "recover", "--accept-gap").exit())
+        assertThat(runVerb(config, "engine", "check").exitCode()).isZero();
+        assertThat(runVerb(config, "db", "check").exitCode()).isZero();
+        assertThat(runVerb(config, "status").out()).contains("not refused");
+        assertThat(runVerb(config, "engine", "recover", "--accept-gap").exitCode())
                 .as("nothing to accept")
-                .isEqualTo(Exit.REFUSED);
+                .isEqualTo(ExitCodes.REFUSED);
     }
 
     @Test
@@ -89,19 +89,19 @@ class EngineVerbsTest {
                 topics: {max-message-bytes: 64KiB}
                 """.formatted(
                         stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
-        assertThat(verb(config, "db", "migrate").exit()).isZero();
+        assertThat(runVerb(config, "db", "migrate").exitCode()).isZero();
 
         String emit = "SELECT tailrace.emit('a.b', 'k', to_json(repeat('x', %d)))";
         stack.execute(emit.formatted(60_000));
         assertThatThrownBy(() -> stack.execute(emit.formatted(70_000)))
                 .hasMessageContaining("topics.max-message-bytes");
-        assertThat(verb(config, "db", "script").out()).contains("max_record_bytes = 65536");
+        assertThat(runVerb(config, "db", "script").out()).contains("max_record_bytes = 65536");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"engine", "engine recover", "engine recover --from-table --accept-gap"})
     void recoverRequiresExactlyOneMode(String line) {
-        assertThat(CommandLines.tailrace(line.split(" ")).exit()).isEqualTo(Exit.USAGE);
+        assertThat(CliRunner.tailrace(line.split(" ")).exitCode()).isEqualTo(ExitCodes.USAGE);
     }
 
     private static void captureOneRow(Stack stack, Path config) throws Exception {
@@ -113,19 +113,19 @@ class EngineVerbsTest {
         }
     }
 
-    private static void assertSaid(Ran ran) {
-        assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.out() + ran.err()).contains("the slot was advanced or recreated");
+    private static void assertReportsRecreatedSlot(CliResult result) {
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(result.out() + result.err()).contains("the slot was advanced or recreated");
     }
 
-    private static JsonNode json(Ran ran) throws Exception {
-        assertThat(ran.exit()).as(ran.err()).isZero();
-        return new ObjectMapper().readTree(ran.out());
+    private static JsonNode json(CliResult result) throws Exception {
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return new ObjectMapper().readTree(result.out());
     }
 
-    private static Ran verb(Path config, String... words) {
-        List<String> line = new ArrayList<>(List.of(words));
+    private static CliResult runVerb(Path config, String... arguments) {
+        List<String> line = new ArrayList<>(List.of(arguments));
         line.addAll(List.of("-c", config.toString()));
-        return CommandLines.tailrace(line.toArray(String[]::new));
+        return CliRunner.tailrace(line.toArray(String[]::new));
     }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.broker.ClientSettings;
-import io.tailrace.cli.CommandLines;
-import io.tailrace.cli.CommandLines.Ran;
-import io.tailrace.cli.output.Exit;
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -56,7 +56,7 @@ class RoutesVerbsTest {
 
     @Test
     void explainShowsDestinationAndRule() throws Exception {
-        Path config = config("shop", "127.0.0.1:1", ROUTES);
+        Path config = writeConfig("shop", "127.0.0.1:1", ROUTES);
         JsonNode placed =
                 json(tailrace(config, "routes", "explain", "sales.order.placed", "--version", "2", "-o", "json"));
         assertThat(placed.get("decision").asText()).isEqualTo("publish");
@@ -77,19 +77,20 @@ class RoutesVerbsTest {
 
     @Test
     void explainShowsWhyEventHasNoRoute() throws Exception {
-        Path config = config("shop", "127.0.0.1:1", ROUTES);
-        assertDead(config, "no-route", "no rule matches", "stock.counted");
-        assertDead(config, "no-route", "names no topic, and routes.default is none; tried once more", "patience.tried");
-        assertDead(config, "no-route", "names no topic, and routes.default is none", "haste.tried");
+        Path config = writeConfig("shop", "127.0.0.1:1", ROUTES);
+        assertDeadLetter(config, "no-route", "no rule matches", "stock.counted");
+        assertDeadLetter(
+                config, "no-route", "names no topic, and routes.default is none; tried once more", "patience.tried");
+        assertDeadLetter(config, "no-route", "names no topic, and routes.default is none", "haste.tried");
         assertThat(tailrace(config, "routes", "explain", "haste.tried").out()).doesNotContain("tried once more");
-        assertDead(config, "no-route", "shop.commands", "shop.commands");
-        assertDead(config, "name-invalid", "two segments", "order");
-        assertDead(config, "version-mismatch", "contradicts version 3", "sales.order.v2", "--version", "3");
+        assertDeadLetter(config, "no-route", "shop.commands", "shop.commands");
+        assertDeadLetter(config, "name-invalid", "two segments", "order");
+        assertDeadLetter(config, "version-mismatch", "contradicts version 3", "sales.order.v2", "--version", "3");
     }
 
     @Test
     void reportsAllRuleProblemsWithLineNumbers() throws Exception {
-        Path config = config("shop", "127.0.0.1:1", """
+        Path config = writeConfig("shop", "127.0.0.1:1", """
                 router:
                   routes:
                     rules:
@@ -106,9 +107,9 @@ class RoutesVerbsTest {
                         partition-key: colour
                 """);
         for (List<String> verb : List.of(List.of("config", "check"), List.of("routes", "explain", "a.b"))) {
-            Ran ran = tailrace(config, verb.toArray(String[]::new));
-            assertThat(ran.exit()).isEqualTo(Exit.REFUSED);
-            assertThat(ran.out() + ran.err())
+            CliResult result = tailrace(config, verb.toArray(String[]::new));
+            assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(result.out() + result.err())
                     .contains("rule 'sales.*': another rule has the same pattern and always wins")
                     .contains("first segment 'retry' is reserved")
                     .contains("written by Tailrace or by Kafka itself")
@@ -120,8 +121,8 @@ class RoutesVerbsTest {
 
     @Test
     void lintReportsLikelySecretsWithoutValues(Stack stack) throws Exception {
-        Path config = config(stack.namespace(), stack.bootstrapServers(), ROUTES);
-        assertThat(tailrace(config, "routes", "lint").exit())
+        Path config = writeConfig(stack.namespace(), stack.bootstrapServers(), ROUTES);
+        assertThat(tailrace(config, "routes", "lint").exitCode())
                 .as("the topics do not exist yet")
                 .isZero();
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
@@ -141,11 +142,11 @@ class RoutesVerbsTest {
             producer.send(record(stack.namespace() + ".raw.commands", "command", "charge", "{\"iban\":\"4711\"}"));
             producer.flush();
         }
-        Ran ran = tailrace(config, "routes", "lint", "-o", "json");
-        assertThat(ran.exit()).isEqualTo(Exit.FAILED);
-        assertThat(ran.out() + ran.err()).doesNotContain("4711");
+        CliResult result = tailrace(config, "routes", "lint", "-o", "json");
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(result.out() + result.err()).doesNotContain("4711");
         List<String> found = new ArrayList<>();
-        json(new Ran(0, ran.out(), ""))
+        json(new CliResult(0, result.out(), ""))
                 .forEach(each -> found.add(each.get("kind").asText() + " "
                         + each.get("name").asText() + " " + each.get("path").asText()));
         assertThat(found)
@@ -168,32 +169,32 @@ class RoutesVerbsTest {
         return record;
     }
 
-    private void assertDead(Path config, String reason, String why, String... words) throws Exception {
+    private void assertDeadLetter(Path config, String reason, String why, String... words) throws Exception {
         List<String> arguments = new ArrayList<>(List.of("routes", "explain", "-o", "json"));
         arguments.addAll(List.of(words));
-        JsonNode said = json(tailrace(config, arguments.toArray(String[]::new)));
-        assertThat(said.get("decision").asText()).isEqualTo("dead-letter");
-        assertThat(said.get("reason").asText()).isEqualTo(reason);
-        assertThat(said.get("why").asText()).contains(why);
+        JsonNode explanation = json(tailrace(config, arguments.toArray(String[]::new)));
+        assertThat(explanation.get("decision").asText()).isEqualTo("dead-letter");
+        assertThat(explanation.get("reason").asText()).isEqualTo(reason);
+        assertThat(explanation.get("why").asText()).contains(why);
     }
 
-    private Path config(String namespace, String servers, String more) throws Exception {
+    private Path writeConfig(String namespace, String servers, String extraYaml) throws Exception {
         return Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: %s
                 source: {database: shop, user: app}
                 kafka: {bootstrap-servers: "%s"}
-                """.formatted(namespace, servers) + more);
+                """.formatted(namespace, servers) + extraYaml);
     }
 
-    private static Ran tailrace(Path config, String... words) {
+    private static CliResult tailrace(Path config, String... words) {
         List<String> arguments = new ArrayList<>(List.of(words));
         arguments.addAll(List.of("--config", config.toString()));
-        return CommandLines.tailrace(arguments.toArray(String[]::new));
+        return CliRunner.tailrace(arguments.toArray(String[]::new));
     }
 
-    private static JsonNode json(Ran ran) throws Exception {
-        assertThat(ran.exit()).as(ran.err()).isZero();
-        return new ObjectMapper().readTree(ran.out());
+    private static JsonNode json(CliResult result) throws Exception {
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return new ObjectMapper().readTree(result.out());
     }
 
     private static byte[] utf8(String text) {

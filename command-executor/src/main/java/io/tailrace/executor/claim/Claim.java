@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param row the locked row; null for {@link Verdict#BUSY}, {@link Verdict#UNSEEN} and {@link Verdict#GONE}
  * @param waitMillis the time until the row is due, by the database clock
- * @param met the earlier waiting row of the same key, if any
+ * @param blockerId the earlier waiting row of the same key, if any
  * @param detail for {@link Verdict#GONE}, the status of the transaction that wrote the row
  * @param xid the id of the transaction that holds the claim; 0 without a row
  */
 public record Claim(
         ClaimRequest request,
         Verdict verdict,
-        @Nullable CommandRow row,
+        @Nullable ClaimedRow row,
         long waitMillis,
-        @Nullable UUID met,
+        @Nullable UUID blockerId,
         String detail,
         long xid) {
 
@@ -49,18 +49,18 @@ public record Claim(
     }
 
     /** Returns a copy with the payload and headers that were loaded from the raw topic. */
-    public Claim with(@Nullable Bytes payload, @Nullable String headersJson) {
-        CommandRow found = theRow();
-        CommandRow whole = new CommandRow(
-                found.name(),
-                found.orderingKey(),
+    public Claim withPayload(@Nullable Bytes payload, @Nullable String headersJson) {
+        ClaimedRow current = requireRow();
+        ClaimedRow loaded = new ClaimedRow(
+                current.name(),
+                current.orderingKey(),
                 payload,
-                found.contentType(),
+                current.contentType(),
                 headersJson,
-                found.origin(),
-                found.progress(),
-                found.lagMillis());
-        return new Claim(request, verdict, whole, waitMillis, met, detail, xid);
+                current.origin(),
+                current.progress(),
+                current.lagMillis());
+        return new Claim(request, verdict, loaded, waitMillis, blockerId, detail, xid);
     }
 
     public UUID id() {
@@ -69,11 +69,11 @@ public record Claim(
 
     /** The name of the row, for a verdict that has a row. */
     public String name() {
-        return theRow().name();
+        return requireRow().name();
     }
 
     /** Returns the row, and throws if the verdict has none. */
-    public CommandRow theRow() {
+    public ClaimedRow requireRow() {
         return Objects.requireNonNull(row, () -> verdict + " has no row");
     }
 }

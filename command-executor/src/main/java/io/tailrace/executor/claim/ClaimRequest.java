@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param orderingKey null for no key, which differs from an empty key
  * @param place used unless the row already has a place
  * @param xid the 32-bit id of the transaction that wrote the row
- * @param bury whether the router rejected the row; it then becomes a dead letter even if it is not due
+ * @param rejected whether the router rejected the row; it then becomes a dead letter even if it is not due
  * @param event null for a command, whose content is read from its table
  */
 public record ClaimRequest(
@@ -21,9 +21,9 @@ public record ClaimRequest(
         String source,
         @Nullable String orderingKey,
         Place place,
-        int turn,
+        int revision,
         OptionalLong xid,
-        boolean bury,
+        boolean rejected,
         @Nullable EventContent event) {
 
     /** Creates the request for a command. */
@@ -32,17 +32,17 @@ public record ClaimRequest(
             String source,
             @Nullable String orderingKey,
             Place place,
-            int turn,
+            int revision,
             OptionalLong xid,
-            boolean bury) {
-        this(id, source, orderingKey, place, turn, xid, bury, null);
+            boolean rejected) {
+        this(id, source, orderingKey, place, revision, xid, rejected, null);
     }
 
-    public ClaimRequest at(int anotherTurn) {
-        return new ClaimRequest(id, source, orderingKey, place, anotherTurn, xid, bury, event);
+    public ClaimRequest withRevision(int newRevision) {
+        return new ClaimRequest(id, source, orderingKey, place, newRevision, xid, rejected, event);
     }
 
-    public EventContent theEvent() {
+    public EventContent requireEvent() {
         return Objects.requireNonNull(event, () -> "row " + id + " is not an event");
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandTable extends RowTable {
 
     private final String claimSql;
-    private final ExternalTable external;
+    private final CommandLeases external;
 
     /** @param limit the server ends a claim's transaction after this time */
     public CommandTable(TableNames names, Duration limit) {
@@ -32,12 +32,12 @@ public final class CommandTable extends RowTable {
                 names.qualified("complete_command") + "(?,?,?)",
                 limit);
         this.claimSql = select("claim_command", 8) + "; " + SAVEPOINT;
-        this.external = new ExternalTable(this);
+        this.external = new CommandLeases(this);
     }
 
     @Override
-    public List<String> problems(Connection connection) throws SQLException {
-        return Needs.COMMANDS.unmet(connection, this);
+    public List<String> checkRequirements(Connection connection) throws SQLException {
+        return DatabaseRequirements.COMMANDS.findUnmet(connection, this);
     }
 
     @Override
@@ -50,63 +50,76 @@ public final class CommandTable extends RowTable {
                 request.source(),
                 Sql.text(request.orderingKey()),
                 request.place().packed(),
-                request.turn(),
+                request.revision(),
                 request.xid(),
-                request.bury(),
+                request.rejected(),
                 limitMillis);
     }
 
     @Override
     Object[] completionParameters(Claim claim) {
-        return new Object[] {claim.id(), claim.request().turn(), claim.xid()};
+        return new Object[] {claim.id(), claim.request().revision(), claim.xid()};
     }
 
     @Override
-    public boolean commitsLazily() {
+    public boolean allowsAsyncCommit() {
         return true;
     }
 
     @Override
-    public boolean lockDone(Connection connection, ClaimRequest request) throws SQLException {
+    public boolean lockIfFinished(Connection connection, ClaimRequest request) throws SQLException {
         String sql = "SELECT status IN ('COMPLETED', 'CANCELLED') FROM " + table + " WHERE id = ? FOR UPDATE";
         return Sql.isTrue(connection, sql, request.id());
     }
 
     @Override
-    public Optional<Stamp> waiting(Connection connection, Claim claim, int used, Until until, @Nullable String error)
+    public Optional<Stamp> stampWaiting(
+            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
             throws SQLException {
         return stamp(
-                connection, "stamp_waiting", claim, used, until.waitMillis(), until.epochMillis(), Sql.text(error));
+                connection,
+                "stamp_waiting",
+                claim,
+                attemptsUsed,
+                retryTime.waitMillis(),
+                retryTime.epochMillis(),
+                Sql.text(error));
     }
 
     @Override
-    public Optional<Stamp> held(Connection connection, Claim claim, String name, @Nullable String error)
+    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
             throws SQLException {
         return stamp(connection, "stamp_held", claim, name, Sql.text(error));
     }
 
     @Override
-    public Optional<Stamp> dead(
-            Connection connection, Claim claim, int used, Reason reason, @Nullable String error, boolean stopsKey)
+    public Optional<Stamp> stampDead(
+            Connection connection,
+            Claim claim,
+            int attemptsUsed,
+            Reason reason,
+            @Nullable String error,
+            boolean stopsKey)
             throws SQLException {
-        return stamp(connection, "stamp_dead", claim, used, reason.text(), Sql.text(error), stopsKey);
+        return stamp(connection, "stamp_dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
     }
 
     @Override
-    public List<Stamp> behind(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
+    public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
             throws SQLException {
         if (queued.isEmpty()) {
             return List.of();
         }
         Array ids = Sql.array(connection, "uuid", queued, ClaimRequest::id);
-        Array revisions = Sql.array(connection, "integer", queued, ClaimRequest::turn);
+        Array revisions = Sql.array(connection, "integer", queued, ClaimRequest::revision);
         Array places =
                 Sql.array(connection, "bigint", queued, row -> row.place().packed());
-        return stampBlocked(connection, "stamp_behind", orderingKey, after, ids, revisions, places);
+        return callBatchStamp(connection, "stamp_behind", orderingKey, after, ids, revisions, places);
     }
 
     @Override
-    public void announced(Connection connection, List<UUID> ids, List<Integer> revisions) throws SQLException {
+    public void markDeadLettersPublished(Connection connection, List<UUID> ids, List<Integer> revisions)
+            throws SQLException {
         Sql.run(
                 connection,
                 select("announced_commands", 2),
@@ -115,7 +128,7 @@ public final class CommandTable extends RowTable {
     }
 
     @Override
-    public ExternalTable external() {
+    public CommandLeases leases() {
         return external;
     }
 
@@ -124,7 +137,7 @@ public final class CommandTable extends RowTable {
         return stamp(connection, function, List.of(claim.id()), claim, values);
     }
 
-    private static CommandRow readCommand(ResultSet row) throws SQLException {
+    private static ClaimedRow readCommand(ResultSet row) throws SQLException {
         String text = row.getString("row_payload");
         byte[] binary = row.getBytes("row_binary");
         String contentType = row.getString("row_content_type");
@@ -135,7 +148,7 @@ public final class CommandTable extends RowTable {
                 row.getString("row_correlation"),
                 row.getString("row_causation"),
                 row.getString("row_traceparent"));
-        return new CommandRow(
+        return new ClaimedRow(
                 row.getString("row_name"),
                 row.getString("row_key"),
                 binary != null ? Bytes.of(binary) : text != null ? Bytes.utf8(text) : null,

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * or, on the fast path, from the outbox.
  *
  * @param payload null if the event has none or the record omits it
- * @param omitted whether the payload must be loaded from the raw topic
+ * @param payloadOmitted whether the payload must be loaded from the raw topic
  * @param headersJson the application's headers as a JSON object of strings; null if there are none
  * @param replay whether an operator replayed the event's dead letter
  */
@@ -18,40 +18,40 @@ public record EventContent(
         String name,
         int version,
         @Nullable Bytes payload,
-        boolean omitted,
+        boolean payloadOmitted,
         String contentType,
         @Nullable String headersJson,
         Origin origin,
-        Raw raw,
+        RawMetadata raw,
         boolean replay) {
 
     /**
      * An event's location in the raw topic and its commit time.
      *
-     * @param spot null if the event was read from the outbox; {@link #partition} and {@link #offset} then throw
+     * @param location null if the event was read from the outbox; {@link #partition} and {@link #offset} then throw
      * @param committedMillis epoch milliseconds
      */
-    public record Raw(@Nullable Spot spot, long committedMillis) {
+    public record RawMetadata(@Nullable RawLocation location, long committedMillis) {
 
-        public Raw(int partition, long offset, long committedMillis) {
-            this(new Spot(partition, offset), committedMillis);
+        public RawMetadata(int partition, long offset, long committedMillis) {
+            this(new RawLocation(partition, offset), committedMillis);
         }
 
         public int partition() {
-            return theSpot().partition();
+            return requireLocation().partition();
         }
 
         public long offset() {
-            return theSpot().offset();
+            return requireLocation().offset();
         }
 
-        private Spot theSpot() {
-            return Objects.requireNonNull(spot, "the event was not read from a topic");
+        private RawLocation requireLocation() {
+            return Objects.requireNonNull(location, "the event was not read from a topic");
         }
     }
 
     /** A partition and offset in the raw topic. */
-    public record Spot(int partition, long offset) {}
+    public record RawLocation(int partition, long offset) {}
 
     public EventContent {
         Objects.requireNonNull(name, "name");

@@ -17,21 +17,21 @@ public final class EventHeaders {
     private EventHeaders() {}
 
     /** Returns a JSON object of strings, or null if there are no application headers. */
-    public static @Nullable String json(Headers headers) {
-        Map<String, String> own = new LinkedHashMap<>();
+    public static @Nullable String toJson(Headers headers) {
+        Map<String, String> custom = new LinkedHashMap<>();
         for (Headers.Entry entry : headers.entries()) {
             Bytes value = entry.value();
             if (value != null && !HeaderName.isReserved(entry.key())) {
-                own.put(entry.key(), value.utf8());
+                custom.put(entry.key(), value.utf8());
             }
         }
-        if (own.isEmpty()) {
+        if (custom.isEmpty()) {
             return null;
         }
         try {
-            return JSON.writeValueAsString(own);
-        } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("failed to serialize headers as JSON", impossible);
+            return JSON.writeValueAsString(custom);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("failed to serialize headers as JSON", e);
         }
     }
 }

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * from ending the transaction.
  *
  * <p>A handler can bypass the checks through the driver's classes. Completion then finds the claim lost, but writes
- * already committed are repeated by the next attempt. Not thread-safe; call {@link #end} on the handler's thread.
+ * already committed are repeated by the next attempt. Not thread-safe; call {@link #invalidate} on the handler's thread.
  */
 public final class GuardedConnection {
 
-    private static final Set<String> REFUSED = Set.of(
+    private static final Set<String> FORBIDDEN_METHODS = Set.of(
             "commit",
             "close",
             "abort",
@@ -41,21 +41,21 @@ public final class GuardedConnection {
             "beginRequest",
             "endRequest");
 
-    private final Connection handed;
-    private volatile boolean over;
+    private final Connection handlerConnection;
+    private volatile boolean invalidated;
 
     /** Guards a connection that is in a transaction. */
-    public GuardedConnection(Connection real) {
-        this.handed = proxy(Connection.class, new Guard(real, null));
+    public GuardedConnection(Connection delegate) {
+        this.handlerConnection = proxy(Connection.class, new Guard(delegate, null));
     }
 
-    public Connection handed() {
-        return handed;
+    public Connection handlerConnection() {
+        return handlerConnection;
     }
 
     /** Invalidates the proxy and its statements, so that a retained reference cannot affect the next row's transaction. */
-    public void end() {
-        over = true;
+    public void invalidate() {
+        invalidated = true;
     }
 
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
@@ -66,11 +66,11 @@ public final class GuardedConnection {
     /** Intercepts calls to the connection and to its statements and metadata. */
     private final class Guard implements InvocationHandler {
 
-        private final Object real;
+        private final Object delegate;
         private final @Nullable Connection guarded;
 
-        private Guard(Object real, @Nullable Connection guarded) {
-            this.real = real;
+        private Guard(Object delegate, @Nullable Connection guarded) {
+            this.delegate = delegate;
             this.guarded = guarded;
         }
 
@@ -78,30 +78,30 @@ public final class GuardedConnection {
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
             String name = method.getName();
             if (method.getDeclaringClass() == Object.class) {
-                return ofObject(proxy, name, arguments);
+                return invokeObjectMethod(proxy, name, arguments);
             }
-            if (over) {
+            if (invalidated) {
                 throw new SQLException("this connection cannot be used after its handler has returned", "08003");
             }
-            if (real instanceof Connection) {
-                refuseEnding(name, arguments);
+            if (delegate instanceof Connection) {
+                checkMethod(name, arguments);
             }
             if (name.equals("getConnection") && guarded != null) {
                 return guarded;
             }
             if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
-                refuseSql(sql);
+                checkSql(sql);
             }
             Object result;
             try {
-                result = method.invoke(real, arguments);
-            } catch (InvocationTargetException thrown) {
-                throw thrown.getCause() == null ? thrown : thrown.getCause();
+                result = method.invoke(delegate, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause() == null ? e : e.getCause();
             }
-            return guard(proxy, result);
+            return wrapResult(proxy, result);
         }
 
-        private @Nullable Object guard(Object proxy, @Nullable Object result) {
+        private @Nullable Object wrapResult(Object proxy, @Nullable Object result) {
             Connection connection = guarded != null ? guarded : (Connection) proxy;
             if (result instanceof CallableStatement) {
                 return proxy(CallableStatement.class, new Guard(result, connection));
@@ -109,7 +109,7 @@ public final class GuardedConnection {
             if (result instanceof PreparedStatement) {
                 return proxy(PreparedStatement.class, new Guard(result, connection));
             }
-            if (result instanceof Statement && real instanceof Connection) {
+            if (result instanceof Statement && delegate instanceof Connection) {
                 return proxy(Statement.class, new Guard(result, connection));
             }
             if (result instanceof DatabaseMetaData) {
@@ -118,13 +118,13 @@ public final class GuardedConnection {
             return result;
         }
 
-        private static void refuseEnding(String method, Object @Nullable [] arguments) throws SQLException {
-            if (REFUSED.contains(method)) {
-                throw refused(method + "()");
+        private static void checkMethod(String method, Object @Nullable [] arguments) throws SQLException {
+            if (FORBIDDEN_METHODS.contains(method)) {
+                throw transactionControlError(method + "()");
             }
             if (method.equals("rollback")
                     && !(arguments != null && arguments.length == 1 && arguments[0] instanceof Savepoint)) {
-                throw refused("rollback()");
+                throw transactionControlError("rollback()");
             }
         }
 
@@ -132,37 +132,38 @@ public final class GuardedConnection {
             return method.startsWith("execute") || method.startsWith("prepare") || method.equals("addBatch");
         }
 
-        private static void refuseSql(String sql) throws SQLException {
-            String verb = TransactionVerbs.firstIn(sql);
+        private static void checkSql(String sql) throws SQLException {
+            String verb = ForbiddenSqlScanner.findFirst(sql);
             switch (verb) {
                 case "" -> {}
-                case "SET" -> throw outlasting(verb, "use SET LOCAL");
-                case "SET_CONFIG" -> throw outlasting("set_config(…)", "pass the literal true as its third argument");
-                case "LISTEN" -> throw outlasting(verb, "listen on a connection of your own");
+                case "SET" -> throw sessionStateError(verb, "use SET LOCAL");
+                case "SET_CONFIG" ->
+                    throw sessionStateError("set_config(…)", "pass the literal true as its third argument");
+                case "LISTEN" -> throw sessionStateError(verb, "listen on a connection of your own");
                 default ->
                     throw verb.contains("ADVISORY")
-                            ? outlasting(
+                            ? sessionStateError(
                                     verb.toLowerCase(Locale.ROOT) + "(…)",
                                     "use the function with xact in its name, such as pg_advisory_xact_lock")
-                            : refused(verb);
+                            : transactionControlError(verb);
             }
         }
 
-        private static SQLException outlasting(String what, String instead) {
+        private static SQLException sessionStateError(String operation, String advice) {
             return new SQLFeatureNotSupportedException(
-                    what + " is refused: it would affect later commands on this pooled connection; " + instead);
+                    operation + " is refused: it would affect later commands on this pooled connection; " + advice);
         }
 
-        private @Nullable Object ofObject(Object proxy, String method, Object @Nullable [] arguments) {
+        private @Nullable Object invokeObjectMethod(Object proxy, String method, Object @Nullable [] arguments) {
             return switch (method) {
                 case "equals" -> arguments != null && proxy == arguments[0];
                 case "hashCode" -> System.identityHashCode(proxy);
-                default -> "guarded " + real;
+                default -> "guarded " + delegate;
             };
         }
 
-        private static SQLException refused(String what) {
-            return new SQLFeatureNotSupportedException(what
+        private static SQLException transactionControlError(String operation) {
+            return new SQLFeatureNotSupportedException(operation
                     + " is refused: the transaction belongs to Tailrace, which commits it when the handler succeeds and rolls "
                     + "it back otherwise; use a savepoint for a partial rollback");
         }

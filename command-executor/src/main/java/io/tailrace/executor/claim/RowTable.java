@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Statements that do not need each other's results are sent in one round trip. Each keeps its own snapshot, and the
  * server stops at the first error.
  */
-public abstract sealed class RowTable permits CommandTable, DeliveryTable {
+public abstract sealed class RowTable permits CommandTable, InboxTable {
 
     /** One name for all rows, so that the server parses the claim once. */
     static final String SAVEPOINT = "SAVEPOINT tailrace_claimed";
@@ -52,7 +52,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                                 AND ceil(extract(epoch FROM t.failed_at) * 1000) = ?::bigint
                                 FOR UPDATE OF t SKIP LOCKED)""";
 
-    private static final String HALTS =
+    private static final String STOPS_KEY =
             "SELECT t.halts FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %s t WHERE %s";
 
     /** A claim never waits, so {@code pg_blocking_pids} cannot tell. Finds the advisory locks of key and row, and the row lock. */
@@ -93,9 +93,9 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
     }
 
     /** Returns the unmet database requirements, each with its fix. */
-    public abstract List<String> problems(Connection connection) throws SQLException;
+    public abstract List<String> checkRequirements(Connection connection) throws SQLException;
 
-    /** Tries to lock the row and its key. Also sets the savepoint for {@link #takeBack}. */
+    /** Tries to lock the row and its key. Also sets the savepoint for {@link #rollbackToSavepoint}. */
     public abstract Claim claim(Connection connection, ClaimRequest request) throws SQLException;
 
     /** Stamps the row as completed. If this returns false the claim is lost, and the caller must roll back. */
@@ -106,10 +106,10 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
     /**
      * Like {@link #complete}, and commits in the same round trip.
      *
-     * @param async do not wait for the WAL flush; allowed only if {@link #commitsLazily}
+     * @param async do not wait for the WAL flush; allowed only if {@link #allowsAsyncCommit}
      */
     public boolean completeAndCommit(Connection connection, Claim claim, boolean async) throws SQLException {
-        if (async && !commitsLazily()) {
+        if (async && !allowsAsyncCommit()) {
             throw new IllegalArgumentException("inbox rows must be committed synchronously");
         }
         String sql = async ? "SET LOCAL synchronous_commit TO off; " + completeAndCommit : completeAndCommit;
@@ -119,44 +119,50 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
     abstract Object[] completionParameters(Claim claim);
 
     /** Whether a completed row may not be flushed yet. A worker that finds one must commit its row lock before the offset advances. */
-    public abstract boolean commitsLazily();
+    public abstract boolean allowsAsyncCommit();
 
     /** Locks a completed or cancelled row, but not its key. Returns false for any other row. */
-    public boolean lockDone(Connection connection, ClaimRequest request) throws SQLException {
+    public boolean lockIfFinished(Connection connection, ClaimRequest request) throws SQLException {
         throw new IllegalStateException("only commands commit asynchronously");
     }
 
     /** Releases the claim's savepoint. If this returns false the claim is lost, and the caller must roll back. */
-    public boolean release(Connection connection) throws SQLException {
+    public boolean releaseSavepoint(Connection connection) throws SQLException {
         return runUnlessClaimLost(connection, RELEASE);
     }
 
     /** Rolls back the handler's writes and keeps the claim's locks. Works once for each claim. */
-    public void takeBack(Connection connection) throws SQLException {
+    public void rollbackToSavepoint(Connection connection) throws SQLException {
         Sql.run(connection, "ROLLBACK TO " + SAVEPOINT + "; " + RELEASE);
     }
 
     /**
      * Stamps the row as waiting.
      *
-     * @param used attempts that this run used, 0 or 1
+     * @param attemptsUsed attempts that this run used, 0 or 1
      * @param error for {@code last_error}; null keeps the previous one
      * @return empty when the claim is lost
      */
-    public abstract Optional<Stamp> waiting(
-            Connection connection, Claim claim, int used, Until until, @Nullable String error) throws SQLException;
+    public abstract Optional<Stamp> stampWaiting(
+            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
+            throws SQLException;
 
-    /** Stamps the row as waiting until its paused name is resumed; otherwise like {@link #waiting}. */
-    public abstract Optional<Stamp> held(Connection connection, Claim claim, String name, @Nullable String error)
+    /** Stamps the row as waiting until its paused name is resumed; otherwise like {@link #stampWaiting}. */
+    public abstract Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
             throws SQLException;
 
     /**
-     * Stamps the row as dead; otherwise like {@link #waiting}.
+     * Stamps the row as dead; otherwise like {@link #stampWaiting}.
      *
      * @param stopsKey later rows of its key wait for an operator
      */
-    public abstract Optional<Stamp> dead(
-            Connection connection, Claim claim, int used, Reason reason, @Nullable String error, boolean stopsKey)
+    public abstract Optional<Stamp> stampDead(
+            Connection connection,
+            Claim claim,
+            int attemptsUsed,
+            Reason reason,
+            @Nullable String error,
+            boolean stopsKey)
             throws SQLException;
 
     /**
@@ -165,15 +171,16 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
      * @param after packed place of the waiting row; only later rows are stamped
      * @return the stamped rows; the others must be claimed one by one
      */
-    public abstract List<Stamp> behind(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
-            throws SQLException;
+    public abstract List<Stamp> stampBlocked(
+            Connection connection, String orderingKey, long after, List<ClaimRequest> queued) throws SQLException;
 
     /** Records that Kafka has acknowledged the dead letters of these rows at these revisions. */
-    public abstract void announced(Connection connection, List<UUID> ids, List<Integer> revisions) throws SQLException;
+    public abstract void markDeadLettersPublished(Connection connection, List<UUID> ids, List<Integer> revisions)
+            throws SQLException;
 
     /** Whether a dead row stops its key. */
-    public boolean halts(Connection connection, ClaimRequest request) throws SQLException {
-        return Sql.isTrue(connection, HALTS.formatted(table, rowCondition), channel, request.id());
+    public boolean stopsKey(Connection connection, ClaimRequest request) throws SQLException {
+        return Sql.isTrue(connection, STOPS_KEY.formatted(table, rowCondition), channel, request.id());
     }
 
     /**
@@ -182,7 +189,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
      * @param failure identified by revision and time: if its commit failed, another worker may have stamped the same revision
      * @param before the row's state before that stamp; revision and place are not restored
      */
-    public void acquit(Connection connection, Stamp failure, CommandRow.Progress before) throws SQLException {
+    public void refundAttempt(Connection connection, Stamp failure, ClaimedRow.Progress before) throws SQLException {
         Sql.run(
                 connection,
                 REFUND.formatted(table, rowCondition),
@@ -194,12 +201,12 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                 before.failedMillis(),
                 channel,
                 failure.id(),
-                failure.turn(),
+                failure.revision(),
                 failure.failedMillis());
     }
 
     /** The leases of external handlers. */
-    public ExternalTable external() {
+    public CommandLeases leases() {
         throw new IllegalStateException("only commands have external handlers");
     }
 
@@ -208,7 +215,8 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
      *
      * @param olderThan leaves out younger transactions, which belong to other workers
      */
-    public String sessionsWith(Connection connection, ClaimRequest request, Duration olderThan) throws SQLException {
+    public String describeLockHolders(Connection connection, ClaimRequest request, Duration olderThan)
+            throws SQLException {
         return Sql.one(
                 connection,
                 LOCK_HOLDERS.formatted(table, rowCondition, names.qualified("lock_key")),
@@ -232,7 +240,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
         ClaimRequest request = claim.request();
         List<Object> parameters = new ArrayList<>(identity);
         Collections.addAll(
-                parameters, request.turn(), claim.xid(), request.place().packed());
+                parameters, request.revision(), claim.xid(), request.place().packed());
         Collections.addAll(parameters, values);
         return Sql.first(
                 connection,
@@ -241,7 +249,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                 parameters.toArray());
     }
 
-    final List<Stamp> stampBlocked(Connection connection, String function, Object... parameters) throws SQLException {
+    final List<Stamp> callBatchStamp(Connection connection, String function, Object... parameters) throws SQLException {
         return Sql.list(
                 connection,
                 select(function, parameters.length),
@@ -263,7 +271,7 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
     }
 
     static Claim readClaim(
-            ResultSet row, ClaimRequest request, @Nullable String detail, Sql.RowMapper<CommandRow> content)
+            ResultSet row, ClaimRequest request, @Nullable String detail, Sql.RowMapper<ClaimedRow> content)
             throws SQLException {
         return new Claim(
                 request,
@@ -275,9 +283,9 @@ public abstract sealed class RowTable permits CommandTable, DeliveryTable {
                 row.getLong("claim_xid"));
     }
 
-    static CommandRow.Progress readProgress(ResultSet row, @Nullable Long maxAttempts) throws SQLException {
+    static ClaimedRow.Progress readProgress(ResultSet row, @Nullable Long maxAttempts) throws SQLException {
         Long place = Sql.nullableLong(row, "row_place");
-        return new CommandRow.Progress(
+        return new ClaimedRow.Progress(
                 row.getString("row_status"),
                 row.getInt("row_turn"),
                 row.getInt("row_attempts"),

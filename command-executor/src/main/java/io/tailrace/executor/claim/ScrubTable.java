@@ -38,24 +38,24 @@ public final class ScrubTable {
             "UPDATE %1$s SET payload = ?::json, payload_binary = ?, headers = ?::json WHERE id = ?";
 
     /** Runs deferred triggers and constraints now, so that an error is attributed to this row. */
-    private static final String SPEAK_NOW = "SET CONSTRAINTS ALL IMMEDIATE";
+    private static final String CHECK_CONSTRAINTS = "SET CONSTRAINTS ALL IMMEDIATE";
 
     /** Limits how long a locked row or table delays the other rows. */
-    private static final String LIMIT = "SET LOCAL lock_timeout = '100ms'";
+    private static final String SET_LOCK_TIMEOUT = "SET LOCAL lock_timeout = '100ms'";
 
-    private static final String UNSEEN =
+    private static final String NOT_YET_VISIBLE =
             "SELECT NOT EXISTS (SELECT FROM %1$s t WHERE t.id = ? AND %3$s) AND %2$s(?) = 'in progress'";
 
     private final String read;
     private final String write;
-    private final String unseen;
+    private final String notYetVisible;
     private final String setIdentity;
 
-    private ScrubTable(String table, TableNames names, String isDone, String name) {
-        read = READ.formatted(table, isDone, name, LACKS_IDENTITY);
+    private ScrubTable(String table, TableNames names, String finishedCondition, String name) {
+        read = READ.formatted(table, finishedCondition, name, LACKS_IDENTITY);
         setIdentity = "SELECT " + names.qualified("set_replica_identity") + "()";
         write = WRITE.formatted(table);
-        unseen = UNSEEN.formatted(table, names.qualified("transaction_state"), isDone);
+        notYetVisible = NOT_YET_VISIBLE.formatted(table, names.qualified("transaction_state"), finishedCondition);
     }
 
     /** Scrubs the outbox. The caller must know that the events were delivered. */
@@ -73,8 +73,8 @@ public final class ScrubTable {
     }
 
     /** Applies until the current transaction ends. */
-    public static void waitBriefly(Connection connection) throws SQLException {
-        Sql.run(connection, LIMIT);
+    public static void setShortLockTimeout(Connection connection) throws SQLException {
+        Sql.run(connection, SET_LOCK_TIMEOUT);
     }
 
     /**
@@ -83,14 +83,14 @@ public final class ScrubTable {
      *
      * @param key the ordering key, or the id if the row has none
      */
-    public record Mentioned(UUID id, String name, String key) {}
+    public record RowReference(UUID id, String name, String key) {}
 
     /**
      * Scrubs the row if its id, name and key match, in the current transaction.
      *
      * @return whether the row changed
      */
-    public boolean scrub(Connection connection, Mentioned row, SecretPaths paths) throws SQLException {
+    public boolean scrub(Connection connection, RowReference row, SecretPaths paths) throws SQLException {
         return scrub(connection, row.id(), row.name(), row.key(), paths);
     }
 
@@ -112,8 +112,8 @@ public final class ScrubTable {
     }
 
     /** Returns whether the row appears missing or unfinished while transaction {@code xid} is not visible yet. */
-    public boolean isUnseen(Connection connection, UUID id, long xid) throws SQLException {
-        return Sql.isTrue(connection, unseen, id, xid);
+    public boolean isNotYetVisible(Connection connection, UUID id, long xid) throws SQLException {
+        return Sql.isTrue(connection, notYetVisible, id, xid);
     }
 
     private Optional<Columns> read(Connection connection, UUID id, @Nullable String name, @Nullable String key)
@@ -130,7 +130,7 @@ public final class ScrubTable {
     private void write(Connection connection, UUID id, Columns columns) throws SQLException {
         Bytes binary = columns.binary();
         Sql.run(connection, write, columns.json(), binary == null ? null : binary.array(), columns.headers(), id);
-        Sql.run(connection, SPEAK_NOW);
+        Sql.run(connection, CHECK_CONSTRAINTS);
     }
 
     private static @Nullable Bytes bytes(byte @Nullable [] array) {
@@ -149,15 +149,15 @@ public final class ScrubTable {
             return new Columns(
                     json == null
                             ? null
-                            : paths.cut(Bytes.of(json.getBytes(StandardCharsets.UTF_8)), type)
+                            : paths.redact(Bytes.of(json.getBytes(StandardCharsets.UTF_8)), type)
                                     .map(Bytes::utf8)
                                     .orElse(null),
                     binary == null
                             ? null
-                            : paths.cut(binary, Objects.requireNonNullElse(contentType, "application/octet-stream"))
+                            : paths.redact(binary, Objects.requireNonNullElse(contentType, "application/octet-stream"))
                                     .orElse(null),
                     contentType,
-                    headers == null ? null : paths.cutHeaders(headers).orElse(null));
+                    headers == null ? null : paths.redactHeaders(headers).orElse(null));
         }
     }
 }

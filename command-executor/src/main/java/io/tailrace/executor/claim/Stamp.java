@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A row's retry state after an outcome was written to it. Instants are epoch milliseconds.
  *
- * @param turn the new revision
+ * @param revision the new revision
  * @param attempts the attempts used so far
  * @param waitMillis the time until the row is due again
  * @param notBeforeMillis null if the row is blocked or dead
  */
 public record Stamp(
         UUID id,
-        int turn,
+        int revision,
         int attempts,
         Place place,
         long waitMillis,

@@ -25,7 +25,7 @@ public final class EventHandlers {
     /** A handler and its version range; empty means all versions. */
     private record Ranged(Optional<Versions> versions, EventHandler handler) {
 
-        boolean takes(int version) {
+        boolean accepts(int version) {
             return versions.map(range -> range.contains(version)).orElse(true);
         }
 
@@ -60,9 +60,9 @@ public final class EventHandlers {
         Map<String, List<Ranged>> byPattern = bySubscription.getOrDefault(subscription, Map.of());
         return RowName.event(eventName)
                 .name()
-                .flatMap(name -> RoutePattern.taking(name, version).stream()
+                .flatMap(name -> RoutePattern.matching(name, version).stream()
                         .flatMap(pattern -> byPattern.getOrDefault(pattern, List.of()).stream())
-                        .filter(each -> each.takes(version))
+                        .filter(each -> each.accepts(version))
                         .map(Ranged::handler)
                         .findFirst());
     }
@@ -74,14 +74,14 @@ public final class EventHandlers {
                 .filter(name ->
                         find(subscription, eventName, name.suffixVersion().orElse(1))
                                         .isPresent()
-                                || handlesAnother(subscription, name))
+                                || handlesOtherVersion(subscription, name))
                 .isPresent();
     }
 
-    private boolean handlesAnother(String subscription, RowName name) {
+    private boolean handlesOtherVersion(String subscription, RowName name) {
         return name.suffixVersion().isEmpty()
                 && bySubscription.getOrDefault(subscription, Map.of()).keySet().stream()
-                        .anyMatch(pattern -> takesSome(pattern, name));
+                        .anyMatch(pattern -> matchesAnyVersion(pattern, name));
     }
 
     /** Returns the upcasters for events. */
@@ -94,11 +94,11 @@ public final class EventHandlers {
         return interceptors;
     }
 
-    private static boolean takesSome(String pattern, RowName name) {
+    private static boolean matchesAnyVersion(String pattern, RowName name) {
         return new RoutePattern(pattern)
-                .onlyName()
+                .exactName()
                 .map(only -> only.segments().equals(name.segments()))
-                .orElseGet(() -> RoutePattern.taking(name, 1).contains(pattern));
+                .orElseGet(() -> RoutePattern.matching(name, 1).contains(pattern));
     }
 
     static final class Builder {
@@ -108,30 +108,34 @@ public final class EventHandlers {
         private final List<EventInterceptor> interceptors = new ArrayList<>();
 
         void add(EventHandler handler) {
-            String who = handler.getClass().getName();
+            String className = handler.getClass().getName();
             String subscription = handler.subscription();
             if (!Topics.isSubscriptionName(subscription)) {
                 throw new IllegalArgumentException(
-                        "%s declares '%s', which is not a valid subscription name".formatted(who, subscription));
+                        "%s declares '%s', which is not a valid subscription name".formatted(className, subscription));
             }
             Set<String> patterns = Set.copyOf(handler.events());
             if (patterns.isEmpty()) {
-                throw new IllegalArgumentException(who + " handles no events");
+                throw new IllegalArgumentException(className + " handles no events");
             }
-            Ranged ranged = new Ranged(handler.versions(), handler);
+            Ranged versioned = new Ranged(handler.versions(), handler);
             for (String pattern : patterns) {
-                refuse(pattern, ranged);
-                List<Ranged> same = bySubscription
-                        .computeIfAbsent(subscription, none -> new HashMap<>())
-                        .computeIfAbsent(pattern, none -> new ArrayList<>());
-                for (Ranged other : same) {
-                    if (other.overlaps(ranged)) {
+                validatePattern(pattern, versioned);
+                List<Ranged> registered = bySubscription
+                        .computeIfAbsent(subscription, key -> new HashMap<>())
+                        .computeIfAbsent(pattern, key -> new ArrayList<>());
+                for (Ranged other : registered) {
+                    if (other.overlaps(versioned)) {
                         throw new IllegalArgumentException(
                                 "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
-                                        .formatted(other.handler().getClass().getName(), who, pattern, subscription));
+                                        .formatted(
+                                                other.handler().getClass().getName(),
+                                                className,
+                                                pattern,
+                                                subscription));
                     }
                 }
-                same.add(ranged);
+                registered.add(versioned);
             }
         }
 
@@ -149,9 +153,9 @@ public final class EventHandlers {
 
         void addAll(EventHandlers others) {
             others.bySubscription.forEach((subscription, byPattern) -> {
-                Map<String, List<Ranged>> mine = bySubscription.computeIfAbsent(subscription, none -> new HashMap<>());
-                byPattern.forEach((pattern, all) ->
-                        mine.computeIfAbsent(pattern, none -> new ArrayList<>()).addAll(all));
+                Map<String, List<Ranged>> target = bySubscription.computeIfAbsent(subscription, key -> new HashMap<>());
+                byPattern.forEach((pattern, all) -> target.computeIfAbsent(pattern, key -> new ArrayList<>())
+                        .addAll(all));
             });
             upcasters.addAll(others.upcasters);
             interceptors.addAll(others.interceptors);
@@ -161,17 +165,17 @@ public final class EventHandlers {
             return new EventHandlers(this);
         }
 
-        private static void refuse(String pattern, Ranged ranged) {
-            String who = ranged.handler().getClass().getName();
+        private static void validatePattern(String pattern, Ranged versioned) {
+            String className = versioned.handler().getClass().getName();
             RoutePattern route = new RoutePattern(pattern);
-            route.problem().ifPresent(problem -> {
-                throw new IllegalArgumentException("%s handles '%s': %s".formatted(who, pattern, problem));
+            route.validate().ifPresent(problem -> {
+                throw new IllegalArgumentException("%s handles '%s': %s".formatted(className, pattern, problem));
             });
-            OptionalInt version = route.onlyName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
-            if (version.isPresent() && ranged.versions().isPresent()) {
+            OptionalInt version = route.exactName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
+            if (version.isPresent() && versioned.versions().isPresent()) {
                 throw new IllegalArgumentException(
                         "%s declares versions() and the versioned pattern '%s'; remove the version from the pattern"
-                                .formatted(who, pattern));
+                                .formatted(className, pattern));
             }
         }
     }

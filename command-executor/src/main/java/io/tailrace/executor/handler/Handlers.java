@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class Handlers {
 
     private final Map<String, CommandHandler> byName;
-    private final Map<String, List<Ranged>> byBase;
+    private final Map<String, List<Ranged>> byBaseName;
     private final Upcasters upcasters;
     private final List<CommandInterceptor> interceptors;
     private final EventHandlers events;
@@ -32,7 +32,7 @@ public final class Handlers {
 
     private Handlers(Builder builder) {
         this.byName = Map.copyOf(builder.byName);
-        this.byBase = builder.byBase.entrySet().stream()
+        this.byBaseName = builder.byBaseName.entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, each -> List.copyOf(each.getValue())));
         this.upcasters = builder.upcasters.build();
         this.interceptors = builder.interceptors.stream()
@@ -65,7 +65,7 @@ public final class Handlers {
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.byName.putAll(byName);
-        byBase.forEach((base, ranged) -> builder.byBase.put(base, new ArrayList<>(ranged)));
+        byBaseName.forEach((base, versioned) -> builder.byBaseName.put(base, new ArrayList<>(versioned)));
         builder.upcasters.addAll(upcasters);
         builder.interceptors.addAll(interceptors);
         builder.events.addAll(events);
@@ -81,12 +81,12 @@ public final class Handlers {
     /** Finds the handler for a command name, which may have a version suffix. */
     public Optional<CommandHandler> find(String commandName) {
         CommandHandler exact = byName.get(commandName);
-        if (exact != null || byBase.isEmpty()) {
+        if (exact != null || byBaseName.isEmpty()) {
             return Optional.ofNullable(exact);
         }
         return RowName.command(commandName)
                 .name()
-                .flatMap(name -> byBase.getOrDefault(base(name), List.of()).stream()
+                .flatMap(name -> byBaseName.getOrDefault(baseName(name), List.of()).stream()
                         .filter(each -> each.versions().contains(versionOf(name)))
                         .map(Ranged::handler)
                         .findFirst());
@@ -100,14 +100,14 @@ public final class Handlers {
     /** Returns all handled command names. Names with a version range are listed without a suffix. */
     public Set<String> names() {
         Set<String> all = new TreeSet<>(byName.keySet());
-        all.addAll(byBase.keySet());
+        all.addAll(byBaseName.keySet());
         return all;
     }
 
     /** Returns a short hash of the handled command names and versions. */
     public String digest() {
         Set<String> all = new TreeSet<>(byName.keySet());
-        byBase.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
+        byBaseName.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
         return UUID.nameUUIDFromBytes(String.join(",", all).getBytes(StandardCharsets.UTF_8))
                 .toString()
                 .substring(0, 8);
@@ -128,7 +128,7 @@ public final class Handlers {
         return Optional.ofNullable(mapper);
     }
 
-    private static String base(RowName name) {
+    private static String baseName(RowName name) {
         return String.join(".", name.segments());
     }
 
@@ -140,7 +140,7 @@ public final class Handlers {
     public static final class Builder {
 
         private final Map<String, CommandHandler> byName = new HashMap<>();
-        private final Map<String, List<Ranged>> byBase = new HashMap<>();
+        private final Map<String, List<Ranged>> byBaseName = new HashMap<>();
         private final Upcasters.Builder upcasters = new Upcasters.Builder();
         private final List<CommandInterceptor> interceptors = new ArrayList<>();
         private final EventHandlers.Builder events = new EventHandlers.Builder();
@@ -165,9 +165,9 @@ public final class Handlers {
             }
             Optional<Versions> versions = handler.versions();
             for (String text : names) {
-                RowName name = valid(text, handler);
+                RowName name = parseName(text, handler);
                 if (versions.isPresent()) {
-                    addRanged(name, versions.get(), handler);
+                    addVersioned(name, versions.get(), handler);
                 } else {
                     addExact(name, handler);
                 }
@@ -208,7 +208,7 @@ public final class Handlers {
             if (upcaster.isForEvents()) {
                 events.add(upcaster);
             } else {
-                upcasters.add(valid(upcaster.name(), upcaster), upcaster);
+                upcasters.add(parseName(upcaster.name(), upcaster), upcaster);
             }
             return this;
         }
@@ -217,8 +217,8 @@ public final class Handlers {
          * Sets the mapper for command and event payloads, which is used unchanged. {@link PayloadMapper#strict()} has
          * the default checks.
          */
-        public Builder objectMapper(ObjectMapper own) {
-            this.mapper = own;
+        public Builder objectMapper(ObjectMapper payloadMapper) {
+            this.mapper = payloadMapper;
             return this;
         }
 
@@ -249,30 +249,30 @@ public final class Handlers {
         private void addExact(RowName name, CommandHandler handler) {
             CommandHandler other = byName.putIfAbsent(name.text(), handler);
             if (other != null) {
-                throw twice(other, handler, name.text());
+                throw duplicateHandler(other, handler, name.text());
             }
-            for (Ranged ranged : byBase.getOrDefault(base(name), List.of())) {
-                if (ranged.versions().contains(versionOf(name))) {
-                    throw twice(ranged.handler(), handler, name.text());
+            for (Ranged versioned : byBaseName.getOrDefault(baseName(name), List.of())) {
+                if (versioned.versions().contains(versionOf(name))) {
+                    throw duplicateHandler(versioned.handler(), handler, name.text());
                 }
             }
         }
 
-        private void addRanged(RowName name, Versions versions, CommandHandler handler) {
-            refuseSuffix(name, handler);
-            List<Ranged> same = byBase.computeIfAbsent(name.text(), any -> new ArrayList<>());
-            for (Ranged other : same) {
+        private void addVersioned(RowName name, Versions versions, CommandHandler handler) {
+            requireNoVersionSuffix(name, handler);
+            List<Ranged> registered = byBaseName.computeIfAbsent(name.text(), any -> new ArrayList<>());
+            for (Ranged other : registered) {
                 if (other.versions().overlaps(versions)) {
-                    throw twice(other.handler(), handler, name.text());
+                    throw duplicateHandler(other.handler(), handler, name.text());
                 }
             }
             byName.forEach((text, other) -> {
-                RowName exact = valid(text, other);
-                if (base(exact).equals(name.text()) && versions.contains(versionOf(exact))) {
-                    throw twice(other, handler, text);
+                RowName exact = parseName(text, other);
+                if (baseName(exact).equals(name.text()) && versions.contains(versionOf(exact))) {
+                    throw duplicateHandler(other, handler, text);
                 }
             });
-            same.add(new Ranged(versions, handler));
+            registered.add(new Ranged(versions, handler));
         }
 
         private static void checkTimeout(ExternalHandler handler, Duration timeout) {
@@ -282,14 +282,14 @@ public final class Handlers {
             }
         }
 
-        private static RowName valid(String text, Object owner) {
+        private static RowName parseName(String text, Object owner) {
             return RowName.command(text).match(valid -> valid, problem -> {
                 throw new IllegalArgumentException(
                         "%s declares the invalid name '%s': %s".formatted(classOf(owner), text, problem));
             });
         }
 
-        private static void refuseSuffix(RowName name, Object owner) {
+        private static void requireNoVersionSuffix(RowName name, Object owner) {
             if (name.suffixVersion().isPresent()) {
                 throw new IllegalArgumentException(
                         "%s declares versions() and the versioned name '%s'; remove the version from the name"
@@ -297,7 +297,7 @@ public final class Handlers {
             }
         }
 
-        private static IllegalArgumentException twice(Object one, Object other, String name) {
+        private static IllegalArgumentException duplicateHandler(Object one, Object other, String name) {
             return new IllegalArgumentException("both %s and %s handle '%s'; remove the name from one of them"
                     .formatted(classOf(one), classOf(other), name));
         }

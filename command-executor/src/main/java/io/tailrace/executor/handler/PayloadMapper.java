@@ -2,7 +2,7 @@ package io.tailrace.executor.handler;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.tailrace.executor.payload.Payloads;
+import io.tailrace.executor.payload.PayloadMapping;
 
 /**
  * Supplies the application's own mapper for the payloads of commands and events. Name one implementation in {@code META-INF/services}; in
@@ -16,6 +16,6 @@ public interface PayloadMapper {
 
     /** A new builder with the default settings: no value is rounded or made up, and unknown fields are ignored. */
     static JsonMapper.Builder strict() {
-        return Payloads.strict();
+        return PayloadMapping.strictBuilder();
     }
 }

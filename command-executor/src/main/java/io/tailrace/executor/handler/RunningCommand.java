@@ -37,15 +37,15 @@ public final class RunningCommand {
 
     /** Runs {@code work} with the given command as the calling thread's current command, then restores the previous one. */
     public static <T> T within(CommandContext command, Callable<T> work) throws Exception {
-        CommandContext before = CURRENT.get();
+        CommandContext previous = CURRENT.get();
         CURRENT.set(command);
         try {
             return work.call();
         } finally {
-            if (before == null) {
+            if (previous == null) {
                 CURRENT.remove();
             } else {
-                CURRENT.set(before);
+                CURRENT.set(previous);
             }
         }
     }

@@ -40,21 +40,21 @@ public final class Upcasters {
 
         /** @param name the upcaster's parsed name */
         void add(RowName name, Upcaster upcaster) {
-            String who = upcaster.getClass().getName();
+            String className = upcaster.getClass().getName();
             if (name.suffixVersion().isPresent()) {
                 throw new IllegalArgumentException(
                         "%s declares from() and the versioned name '%s'; remove the version from the name"
-                                .formatted(who, name.text()));
+                                .formatted(className, name.text()));
             }
             if (upcaster.from() < 1) {
                 throw new IllegalArgumentException("%s upcasts version %d of '%s'; the first version is 1"
-                        .formatted(who, upcaster.from(), name.text()));
+                        .formatted(className, upcaster.from(), name.text()));
             }
             Upcaster other =
                     byName.computeIfAbsent(name.text(), any -> new HashMap<>()).putIfAbsent(upcaster.from(), upcaster);
             if (other != null) {
                 throw new IllegalArgumentException("both %s and %s upcast version %d of '%s'; remove one of them"
-                        .formatted(other.getClass().getName(), who, upcaster.from(), name.text()));
+                        .formatted(other.getClass().getName(), className, upcaster.from(), name.text()));
             }
         }
 

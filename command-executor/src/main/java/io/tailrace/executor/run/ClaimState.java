@@ -1,19 +1,19 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.intake.Task;
+import io.tailrace.executor.consumer.RowTask;
 import org.jspecify.annotations.Nullable;
 
 /** The in-memory state of a row between two of its claims. A crash loses it, and the row runs again. One worker uses it at a time. */
-final class ClaimState implements Task.Memo {
+final class ClaimState implements RowTask.Attachment {
 
     /** Consecutive serialization failures, deadlocks and outages. */
     int conflicts;
 
     /** The result of a run that could not be stamped in its own transaction. */
     @Nullable
-    Decision unstamped;
+    RowDecision unstamped;
 
     /** An external run whose result is not written yet. */
     @Nullable
@@ -24,11 +24,11 @@ final class ClaimState implements Task.Memo {
     Stamp failure;
 
     /** The row's state before its provisional failure; null while the row has no such failure. */
-    CommandRow.@Nullable Progress beforeFailure;
+    ClaimedRow.@Nullable Progress beforeFailure;
 
-    static ClaimState of(Task task) {
-        ClaimState state = task.memo(ClaimState.class).orElseGet(ClaimState::new);
-        task.memo(state);
+    static ClaimState of(RowTask task) {
+        ClaimState state = task.attachment(ClaimState.class).orElseGet(ClaimState::new);
+        task.attachment(state);
         return state;
     }
 }

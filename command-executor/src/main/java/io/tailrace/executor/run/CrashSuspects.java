@@ -3,11 +3,11 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.intake.Task;
-import io.tailrace.executor.settle.Answers;
+import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.reply.ReplyFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -22,77 +22,77 @@ import org.slf4j.LoggerFactory;
  * too, the failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash
  * costs only one of them an attempt. Thread-safe.
  */
-record CrashSuspects(Channel channel) {
+record CrashSuspects(WorkerContext channel) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CrashSuspects.class);
 
-    private static final String DIED = Answers.lastError(Decisions.WORKER_DIED);
+    private static final String WORKER_DIED_ERROR = ReplyFactory.formatLastError(FailurePolicy.WORKER_DIED);
 
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
-    Claim claim(Connection connection, Task task) throws SQLException {
+    Claim claim(Connection connection, RowTask task) throws SQLException {
         RowTable table = channel.table();
         ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
         if (state.failure != null) {
-            request = request.at(state.failure.turn());
+            request = request.withRevision(state.failure.revision());
             if (state.beforeFailure != null) {
-                table.acquit(connection, state.failure, state.beforeFailure);
+                table.refundAttempt(connection, state.failure, state.beforeFailure);
             }
         }
         Claim claim = table.claim(connection, request);
-        if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.theRow())) {
+        if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
             return claim;
         }
         // The row must be stamped dead at its own revision. If it is blocked, that happens on its next dispatch.
-        Claim current =
-                table.claim(connection, request.at(claim.theRow().progress().turn()));
+        Claim current = table.claim(
+                connection, request.withRevision(claim.requireRow().progress().revision()));
         return current.verdict() == Claim.Verdict.RUN ? current : claim;
     }
 
-    boolean crashedInLastAttempt(CommandRow row) {
-        CommandRow.Progress progress = row.progress();
-        if (row.isDead() || !DIED.equals(progress.error())) {
+    boolean crashedInLastAttempt(ClaimedRow row) {
+        ClaimedRow.Progress progress = row.progress();
+        if (row.isDead() || !WORKER_DIED_ERROR.equals(progress.error())) {
             return false;
         }
         RetryPolicy policy = channel.rules().config().policyOf(row.name());
         return progress.attempts() >= progress.maxAttempts().orElse(policy.maxAttempts());
     }
 
-    boolean needsProvisionalFailure(Task task) {
+    boolean needsProvisionalFailure(RowTask task) {
         return task.isSuspect() && ClaimState.of(task).beforeFailure == null;
     }
 
     /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
-    void commitProvisionalFailure(Connection connection, Task task, Claim claim, Decision.Wait failure)
+    void commitProvisionalFailure(Connection connection, RowTask task, Claim claim, RowDecision.Wait failure)
             throws SQLException {
-        Stamp stamp = Stamper.write(connection, channel.table(), claim, failure, false);
+        Stamp stamp = RowStamper.write(connection, channel.table(), claim, failure, false);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
         ClaimState state = ClaimState.of(task);
         state.failure = stamp;
-        state.beforeFailure = claim.theRow().progress();
+        state.beforeFailure = claim.requireRow().progress();
         connection.commit();
-        task.countSuspect();
+        task.markSuspectRun();
     }
 
     /** For a run that was aborted without a fault of the row. Without a connection, the next claim or {@link #refundAll} removes the failure. */
-    void refundIfConnected(Connection connection, Task task) {
+    void refundIfConnected(Connection connection, RowTask task) {
         try {
             refund(connection, task);
-        } catch (SQLException lost) {
-            LOG.debug("The provisional failure stays until the next claim: {}", task.record(), lost);
+        } catch (SQLException e) {
+            LOG.debug("The provisional failure stays until the next claim: {}", task.record(), e);
         }
     }
 
     /** For rows that this executor does not claim again. Their next owner finds a higher revision and has them dispatched again. */
-    void refundAll(List<Task> tasks) {
-        List<Task> marked = tasks.stream()
+    void refundAll(List<RowTask> tasks) {
+        List<RowTask> marked = tasks.stream()
                 .filter(task -> ClaimState.of(task).beforeFailure != null)
                 .toList();
         if (marked.isEmpty()) {
             return;
         }
         try (Connection connection = channel.pool().getConnection()) {
-            for (Task task : marked) {
+            for (RowTask task : marked) {
                 refund(connection, task);
             }
         } catch (SQLException error) {
@@ -103,10 +103,10 @@ record CrashSuspects(Channel channel) {
         }
     }
 
-    private void refund(Connection connection, Task task) throws SQLException {
+    private void refund(Connection connection, RowTask task) throws SQLException {
         ClaimState state = ClaimState.of(task);
         if (state.failure != null && state.beforeFailure != null) {
-            channel.table().acquit(connection, state.failure, state.beforeFailure);
+            channel.table().refundAttempt(connection, state.failure, state.beforeFailure);
             connection.commit();
             state.beforeFailure = null;
         }

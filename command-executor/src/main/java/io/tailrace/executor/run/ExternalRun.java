@@ -2,7 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.handler.ExternalHandler;
-import io.tailrace.executor.metric.ExecutorMetrics.StepBack;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,22 +23,22 @@ final class ExternalRun {
     final Claim claim;
     final ExternalHandler handler;
     final boolean probe;
-    final Lease lease;
+    final ExternalLease lease;
 
     /** False while the commit of the lease is in doubt. */
     boolean started;
 
     /** Null after a success. Before the run it returns the lease without using an attempt. */
     @Nullable
-    Decision failure = new Decision.Repeat(StepBack.LOST);
+    RowDecision failure = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
-    ExternalRun(Channel channel, Claim claim, ExternalHandler handler, boolean probe) {
+    ExternalRun(WorkerContext channel, Claim claim, ExternalHandler handler, boolean probe) {
         this.claim = claim;
         this.handler = handler;
         this.probe = probe;
-        this.lease = new Lease(
+        this.lease = new ExternalLease(
                 channel.pool(),
-                channel.table().external(),
+                channel.table().leases(),
                 claim,
                 channel.rules().config().externalLease());
     }

@@ -1,9 +1,9 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.intake.Task;
-import io.tailrace.executor.intake.Work;
-import io.tailrace.executor.run.Step.Commit;
+import io.tailrace.executor.consumer.QueueProcessor;
+import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.run.RowResult.Commit;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,33 +26,33 @@ final class KeyBatch {
     /** Limits how long other keys wait for the worker. */
     private static final long MAX_NANOS = Duration.ofMillis(20).toNanos();
 
-    private final Work.Turn queue;
-    private final List<Task> rows = new ArrayList<>();
-    private final List<Step> steps = new ArrayList<>();
+    private final QueueProcessor.QueueView queue;
+    private final List<RowTask> rows = new ArrayList<>();
+    private final List<RowResult> results = new ArrayList<>();
     private final long startNanos = System.nanoTime();
     private int current;
-    private int answered;
-    private @Nullable Task unflushed;
+    private int replied;
+    private @Nullable RowTask unflushed;
 
-    KeyBatch(Work.Turn queue) {
+    KeyBatch(QueueProcessor.QueueView queue) {
         this.queue = queue;
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {
             // A row that was claimed before starts a batch of its own.
-            queue.behind(MAX_ROWS - 1).stream()
-                    .takeWhile(task -> task.memo(ClaimState.class).isEmpty())
+            queue.following(MAX_ROWS - 1).stream()
+                    .takeWhile(task -> task.attachment(ClaimState.class).isEmpty())
                     .forEach(rows::add);
         }
     }
 
-    Task current() {
+    RowTask current() {
         return rows.get(current);
     }
 
     /** The queued rows after the current one. */
-    List<Task> following(int limit) {
-        List<Task> processed = rows.subList(0, current + 1);
-        return queue.behind(limit + current).stream()
+    List<RowTask> following(int limit) {
+        List<RowTask> processed = rows.subList(0, current + 1);
+        return queue.following(limit + current).stream()
                 .filter(task -> !processed.contains(task))
                 .limit(limit)
                 .toList();
@@ -60,20 +60,20 @@ final class KeyBatch {
 
     /** Whether another row follows if the current one completes. */
     boolean hasNext() {
-        return current + 1 < rows.size() && System.nanoTime() - startNanos < MAX_NANOS && queue.goesOn();
+        return current + 1 < rows.size() && System.nanoTime() - startNanos < MAX_NANOS && queue.canContinue();
     }
 
     /** Records the result of the current row. */
-    void add(Step step) {
-        steps.add(step);
-        if (step.commit() != Commit.OTHER) {
-            unflushed = step.commit() == Commit.ASYNC ? current() : null;
+    void add(RowResult result) {
+        results.add(result);
+        if (result.commit() != Commit.OTHER) {
+            unflushed = result.commit() == Commit.ASYNC ? current() : null;
         }
     }
 
     /** Moves to the next row. Returns false when the batch ends. */
     boolean advance() {
-        if (last().commit() != Commit.ASYNC || !queue.goesOn()) {
+        if (last().commit() != Commit.ASYNC || !queue.canContinue()) {
             return false;
         }
         current++;
@@ -82,9 +82,9 @@ final class KeyBatch {
 
     /** Makes asynchronous commits durable by committing a row lock. The key is not locked, since another worker may have it by now. */
     void flush(Connection connection, RowTable table) throws SQLException {
-        Task task = unflushed;
+        RowTask task = unflushed;
         if (task != null) {
-            if (!table.lockDone(connection, task.record().row())) {
+            if (!table.lockIfFinished(connection, task.record().row())) {
                 throw new SQLException("a completed row is pending again: " + task.record());
             }
             connection.commit();
@@ -92,26 +92,26 @@ final class KeyBatch {
     }
 
     /** Forgets the results that may not be durable. Their rows are claimed again. */
-    void discardUnanswered() {
-        steps.subList(answered, steps.size()).clear();
-        if (answered == 0) {
+    void discardUnreported() {
+        results.subList(replied, results.size()).clear();
+        if (replied == 0) {
             current = 0;
         }
     }
 
-    void sendAnswers() {
-        while (answered < steps.size()) {
-            steps.get(answered++).answers().run();
+    void sendReplies() {
+        while (replied < results.size()) {
+            results.get(replied++).sendReplies().run();
         }
     }
 
-    Step last() {
-        return steps.get(steps.size() - 1);
+    RowResult last() {
+        return results.get(results.size() - 1);
     }
 
-    Work.Outcome outcome() {
-        List<Task> finished = new ArrayList<>();
-        steps.forEach(step -> finished.addAll(step.outcome().finished()));
-        return new Work.Outcome(finished, last().outcome().again());
+    QueueProcessor.Outcome outcome() {
+        List<RowTask> finished = new ArrayList<>();
+        results.forEach(result -> finished.addAll(result.outcome().finished()));
+        return new QueueProcessor.Outcome(finished, last().outcome().retryAfter());
     }
 }

@@ -1,11 +1,11 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.Health;
-import io.tailrace.contract.OneLine;
-import io.tailrace.contract.redact.Veil;
-import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.executor.claim.Until;
-import io.tailrace.executor.metric.ExecutorMetrics.Outcome;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.redact.SecretMask;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
@@ -35,28 +35,30 @@ public final class MissingGrants {
 
     private record Refusal(UUID row, String detail, long atNanos) {}
 
-    static Decision waitFor(SQLException refusal, Veil veil) {
+    static RowDecision waitFor(SQLException refusal, SecretMask mask) {
         String message =
-                veil.over(String.valueOf(refusal.getMessage())) + "; GRANT that privilege to the handler's role";
-        return new Decision.Wait(0, Until.after(RETRY_AFTER), ErrorTrail.of(ERROR_CLASS, message), Outcome.UNAVAILABLE);
+                mask.apply(String.valueOf(refusal.getMessage())) + "; GRANT that privilege to the handler's role";
+        return new RowDecision.Wait(
+                0, RetryTime.after(RETRY_AFTER), ErrorDetails.of(ERROR_CLASS, message), Outcome.UNAVAILABLE);
     }
 
     /** A row was stamped as waiting, for any reason. */
-    void waits(UUID row, String name, @Nullable ErrorTrail trail) {
+    void onWaiting(UUID row, String name, @Nullable ErrorDetails trail) {
         if (trail == null || !trail.errorClass().equals(ERROR_CLASS)) {
             return;
         }
         expire();
-        String detail = "the handler of " + OneLine.of(name) + " lacks a privilege: " + OneLine.whole(trail.message());
+        String detail =
+                "the handler of " + SafeText.of(name) + " lacks a privilege: " + SafeText.singleLine(trail.message());
         if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
             LOG.warn("Rows wait and use no attempt, {}: rowId={}", detail, row);
         }
     }
 
-    void completed(UUID row, String name) {
+    void onCompleted(UUID row, String name) {
         Refusal last = refusals.get(name);
         if (last != null && last.row().equals(row) && refusals.remove(name, last)) {
-            LOG.info("The handler has its privilege now: name={}", OneLine.of(name));
+            LOG.info("The handler has its privilege now: name={}", SafeText.of(name));
         }
     }
 

@@ -4,14 +4,14 @@ import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
-import io.tailrace.contract.redact.Veil;
-import io.tailrace.executor.claim.AttemptUse;
-import io.tailrace.executor.claim.CommandRow;
-import io.tailrace.executor.claim.RowRefusal;
+import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.executor.claim.RedactedSqlError;
 import io.tailrace.executor.claim.ScrubTable;
-import io.tailrace.executor.metric.ExecutorMetrics;
-import io.tailrace.executor.settle.OwnHeaders;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.reply.CustomHeaderParser;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -29,15 +29,16 @@ public final class RowSecrets {
     private static final Logger LOG = LoggerFactory.getLogger(RowSecrets.class);
 
     private final Function<String, SecretPaths> secrets;
-    private final boolean scrubs;
+    private final boolean scrubEnabled;
     private final ScrubTable commands;
-    private final Runnable refusals;
+    private final Runnable onRejected;
 
-    private RowSecrets(Function<String, SecretPaths> secrets, boolean scrubs, ScrubTable commands, Runnable refusals) {
+    private RowSecrets(
+            Function<String, SecretPaths> secrets, boolean scrubEnabled, ScrubTable commands, Runnable onRejected) {
         this.secrets = secrets;
-        this.scrubs = scrubs;
+        this.scrubEnabled = scrubEnabled;
         this.commands = commands;
-        this.refusals = refusals;
+        this.onRejected = onRejected;
     }
 
     /** Creates the instance for commands. */
@@ -46,7 +47,7 @@ public final class RowSecrets {
                 config.redact().secrets()::ofCommand,
                 config.redact().scrub() == Scrub.ON_DONE,
                 ScrubTable.ofCommands(config.source().tables()),
-                metrics::scrubRefused);
+                metrics::recordScrubRejected);
     }
 
     /**
@@ -67,16 +68,16 @@ public final class RowSecrets {
     }
 
     /** Returns the mask for this row's error messages. */
-    Veil veil(CommandRow row) {
+    SecretMask maskFor(ClaimedRow row) {
         SecretPaths paths = secrets.apply(row.name());
         return paths.isEmpty()
-                ? Veil.NONE
-                : paths.veil(row.payload(), row.contentType(), Headers.of(OwnHeaders.of(row.headersJson())));
+                ? SecretMask.NONE
+                : paths.mask(row.payload(), row.contentType(), Headers.of(CustomHeaderParser.parse(row.headersJson())));
     }
 
     /** Returns whether finished rows of this name must be scrubbed. */
-    boolean stayIn(String name) {
-        return scrubs && !secrets.apply(name).isEmpty();
+    boolean needsScrub(String name) {
+        return scrubEnabled && !secrets.apply(name).isEmpty();
     }
 
     /**
@@ -86,24 +87,24 @@ public final class RowSecrets {
      * @return whether the row changed
      */
     boolean scrub(Connection connection, UUID id, String name) throws SQLException {
-        if (!stayIn(name)) {
+        if (!needsScrub(name)) {
             return false;
         }
         SecretPaths paths = secrets.apply(name);
-        Savepoint before = connection.setSavepoint();
+        Savepoint savepoint = connection.setSavepoint();
         try {
             return commands.scrub(connection, id, paths);
-        } catch (SQLException refused) {
-            AttemptUse use = AttemptUse.of(refused);
-            if (use == AttemptUse.LOST || use == AttemptUse.OUTAGE) {
-                throw refused;
+        } catch (SQLException e) {
+            HandlerErrorKind kind = HandlerErrorKind.of(e);
+            if (kind == HandlerErrorKind.CONNECTION_LOST || kind == HandlerErrorKind.OUTAGE) {
+                throw e;
             }
-            connection.rollback(before);
-            refusals.run();
+            connection.rollback(savepoint);
+            onRejected.run();
             LOG.error(
                     "A finished row keeps its secrets because the database rejected the update: rowId={} kind=command {}",
                     id,
-                    RowRefusal.of(refused));
+                    RedactedSqlError.describe(e));
             return false;
         }
     }

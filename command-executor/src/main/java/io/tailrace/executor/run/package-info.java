@@ -1,8 +1,8 @@
 /**
  * Processes one due row in four steps, for commands and subscriptions alike.
  *
- * <p>{@link Worker} calls the steps in order: {@link Claimer} claims the row, {@link HandlerRun} runs its handler, {@link Decisions} decides
- * what follows a failure, and {@link Stamper} writes the result. {@link SingleRun} runs one row in a caller's transaction.
+ * <p>{@link RowWorker} calls the steps in order: {@link RowClaimer} claims the row, {@link HandlerInvoker} runs its handler, {@link FailurePolicy} decides
+ * what follows a failure, and {@link RowStamper} writes the result. {@link SingleRowRunner} runs one row in a caller's transaction.
  */
 @NullMarked
 package io.tailrace.executor.run;

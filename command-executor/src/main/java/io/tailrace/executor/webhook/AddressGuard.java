@@ -12,7 +12,7 @@ import java.util.Arrays;
  */
 final class AddressGuard {
 
-    private static final Block[] NOT_PUBLIC = {
+    private static final CidrBlock[] NON_PUBLIC_IPV4 = {
         block(8, 0),
         block(8, 10),
         block(10, 100, 64),
@@ -30,18 +30,18 @@ final class AddressGuard {
     };
 
     /** The IPv6 global unicast range, 2000::/3. */
-    private static final Block GLOBAL = block(3, 0x20);
+    private static final CidrBlock GLOBAL_UNICAST = block(3, 0x20);
 
     /** Exceptions within global unicast: IETF protocol assignments, including Teredo, and two documentation ranges. */
-    private static final Block[] NOT_GLOBAL = {
+    private static final CidrBlock[] NON_PUBLIC_IPV6 = {
         block(23, 0x20, 0x01), block(32, 0x20, 0x01, 0x0d, 0xb8), block(20, 0x3f, 0xff),
     };
 
-    private static final Block SIX_TO_FOUR = block(16, 0x20, 0x02);
+    private static final CidrBlock SIX_TO_FOUR = block(16, 0x20, 0x02);
 
-    private static final Block NAT64 = block(96, 0, 0x64, 0xff, 0x9b);
+    private static final CidrBlock NAT64 = block(96, 0, 0x64, 0xff, 0x9b);
 
-    private static final Block MAPPED = block(96, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff);
+    private static final CidrBlock MAPPED = block(96, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff);
 
     private AddressGuard() {}
 
@@ -51,33 +51,33 @@ final class AddressGuard {
 
     private static boolean isPublic(byte[] address) {
         if (address.length == 4) {
-            return !isIn(NOT_PUBLIC, address);
+            return !anyContains(NON_PUBLIC_IPV4, address);
         }
-        if (SIX_TO_FOUR.has(address)) {
+        if (SIX_TO_FOUR.contains(address)) {
             return isPublic(Arrays.copyOfRange(address, 2, 6));
         }
-        if (NAT64.has(address) || MAPPED.has(address)) {
+        if (NAT64.contains(address) || MAPPED.contains(address)) {
             return isPublic(Arrays.copyOfRange(address, 12, 16));
         }
-        return GLOBAL.has(address) && !isIn(NOT_GLOBAL, address);
+        return GLOBAL_UNICAST.contains(address) && !anyContains(NON_PUBLIC_IPV6, address);
     }
 
-    private static boolean isIn(Block[] blocks, byte[] address) {
-        return Arrays.stream(blocks).anyMatch(block -> block.has(address));
+    private static boolean anyContains(CidrBlock[] blocks, byte[] address) {
+        return Arrays.stream(blocks).anyMatch(block -> block.contains(address));
     }
 
-    private static Block block(int bits, int... prefix) {
-        return new Block(prefix, bits);
+    private static CidrBlock block(int bits, int... prefix) {
+        return new CidrBlock(prefix, bits);
     }
 
-    private record Block(int[] prefix, int bits) {
+    private record CidrBlock(int[] prefix, int bits) {
 
-        boolean has(byte[] address) {
+        boolean contains(byte[] address) {
             for (int bit = 0; bit < bits; bit++) {
-                int at = bit / 8;
-                int wanted = at < prefix.length ? prefix[at] : 0;
+                int index = bit / 8;
+                int expected = index < prefix.length ? prefix[index] : 0;
                 int mask = 0x80 >> bit % 8;
-                if ((wanted & mask) != (address[at] & mask)) {
+                if ((expected & mask) != (address[index] & mask)) {
                     return false;
                 }
             }

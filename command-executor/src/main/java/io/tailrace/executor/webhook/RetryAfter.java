@@ -11,40 +11,40 @@ import java.util.regex.Pattern;
 final class RetryAfter {
 
     /** Prevents a busy loop if the receiver sends 0. */
-    static final Duration SHORTEST = Duration.ofSeconds(1);
+    static final Duration MIN_DELAY = Duration.ofSeconds(1);
 
-    static final Duration LONGEST = Duration.ofHours(1);
+    static final Duration MAX_DELAY = Duration.ofHours(1);
 
     private static final Pattern SECONDS = Pattern.compile("[0-9]+");
 
     private RetryAfter() {}
 
     /**
-     * Returns the requested delay, clamped between {@link #SHORTEST} and {@link #LONGEST}.
+     * Returns the requested delay, clamped between {@link #MIN_DELAY} and {@link #MAX_DELAY}.
      *
-     * @param otherwise returned unchanged if the header is absent, malformed or a past date
+     * @param fallback returned unchanged if the header is absent, malformed or a past date
      */
-    static Duration of(Optional<String> said, Instant now, Duration otherwise) {
-        return said.map(String::strip).flatMap(text -> read(text, now)).orElse(otherwise);
+    static Duration of(Optional<String> header, Instant now, Duration fallback) {
+        return header.map(String::strip).flatMap(text -> parse(text, now)).orElse(fallback);
     }
 
-    private static Optional<Duration> read(String text, Instant now) {
+    private static Optional<Duration> parse(String text, Instant now) {
         if (SECONDS.matcher(text).matches()) {
             // A double takes any number of digits, and the cast saturates.
-            return Optional.of(bounded(Duration.ofSeconds((long) Double.parseDouble(text))));
+            return Optional.of(clamp(Duration.ofSeconds((long) Double.parseDouble(text))));
         }
         try {
-            Instant then = DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from);
-            return then.isAfter(now) ? Optional.of(bounded(Duration.between(now, then))) : Optional.empty();
-        } catch (DateTimeException neither) {
+            Instant retryAt = DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from);
+            return retryAt.isAfter(now) ? Optional.of(clamp(Duration.between(now, retryAt))) : Optional.empty();
+        } catch (DateTimeException e) {
             return Optional.empty();
         }
     }
 
-    private static Duration bounded(Duration wait) {
-        if (wait.compareTo(SHORTEST) < 0) {
-            return SHORTEST;
+    private static Duration clamp(Duration delay) {
+        if (delay.compareTo(MIN_DELAY) < 0) {
+            return MIN_DELAY;
         }
-        return wait.compareTo(LONGEST) > 0 ? LONGEST : wait;
+        return delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay;
     }
 }

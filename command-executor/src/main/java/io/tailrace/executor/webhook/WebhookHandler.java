@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
 final class WebhookHandler implements ExternalHandler {
 
     /** Added to the request timeouts to allow for DNS resolution. A longer run is considered hung. */
-    private static final Duration BESIDE = Duration.ofSeconds(60);
+    private static final Duration DNS_ALLOWANCE = Duration.ofSeconds(60);
 
     private final String name;
     private final WebhookConfig config;
-    private final Receiver receiver;
+    private final WebhookClient client;
     private final Clock clock;
-    private final FailingCommands failing = new FailingCommands();
+    private final WebhookFailureTracker failures = new WebhookFailureTracker();
 
-    WebhookHandler(String name, WebhookConfig config, Receiver receiver, Clock clock) {
+    WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock) {
         this.name = name;
         this.config = config;
-        this.receiver = receiver;
+        this.client = client;
         this.clock = clock;
     }
 
@@ -43,69 +43,69 @@ final class WebhookHandler implements ExternalHandler {
     @Override
     public Optional<Duration> timeout() {
         return Optional.of(config.connectTimeout()
-                .multipliedBy(Receiver.MOST_ADDRESSES)
+                .multipliedBy(WebhookClient.MAX_ADDRESSES)
                 .plus(config.timeout().multipliedBy(2))
-                .plus(BESIDE));
+                .plus(DNS_ALLOWANCE));
     }
 
     @Override
     public Result call(ExternalContext command) throws InterruptedException {
         byte[] body = command.payload().map(Bytes::array).orElse(new byte[0]);
-        HttpResponse<Unread> answer;
+        HttpResponse<DiscardedBody> response;
         try {
-            answer = receiver.post(body, headers(command));
-        } catch (Receiver.AddressRefused refused) {
-            return Result.rejected(String.valueOf(refused.getMessage()));
-        } catch (Receiver.Unanswered sent) {
+            response = client.post(body, headers(command));
+        } catch (WebhookClient.NonPublicAddressException e) {
+            return Result.rejected(String.valueOf(e.getMessage()));
+        } catch (WebhookClient.NoResponseException sent) {
             return Result.failure("the request to %s was sent but got no valid response (%s)"
-                    .formatted(receiver.host(), sent.getMessage()));
+                    .formatted(client.host(), sent.getMessage()));
         } catch (IOException down) {
             // The exception message may quote a secret from the URL.
             return Result.unavailable(
-                    "%s (%s)".formatted(receiver.host(), down.getClass().getSimpleName()), config.retryAfter());
+                    "%s (%s)".formatted(client.host(), down.getClass().getSimpleName()), config.retryAfter());
         }
-        return result(command.id(), answer);
+        return toResult(command.id(), response);
     }
 
-    private Result result(UUID id, HttpResponse<Unread> answer) {
-        int status = answer.statusCode();
-        StatusKind kind = StatusKind.of(status);
+    private Result toResult(UUID id, HttpResponse<DiscardedBody> response) {
+        int status = response.statusCode();
+        HttpStatusKind kind = HttpStatusKind.of(status);
         return switch (kind) {
             case ACCEPTED -> {
-                failing.accepted(id);
+                failures.accepted(id);
                 yield Result.success();
             }
             case BUSY, SERVER_ERROR ->
-                failing.usesAttempt(id, kind, clock.instant())
+                failures.usesAttempt(id, kind, clock.instant())
                         ? Result.failure(describe(status))
                         : Result.unavailable(
-                                "%s (HTTP %d)".formatted(receiver.host(), status),
+                                "%s (HTTP %d)".formatted(client.host(), status),
                                 RetryAfter.of(
-                                        answer.headers().firstValue("Retry-After"),
+                                        response.headers().firstValue("Retry-After"),
                                         clock.instant(),
                                         config.retryAfter()));
-            case MAY_PASS -> Result.failure(describe(status));
+            case RETRIABLE -> Result.failure(describe(status));
             case REJECTED -> Result.rejected(describe(status));
         };
     }
 
     private String describe(int status) {
         return "%s returned HTTP %d%s"
-                .formatted(receiver.host(), status, status / 100 == 3 ? "; redirects are not followed" : "");
+                .formatted(client.host(), status, status / 100 == 3 ? "; redirects are not followed" : "");
     }
 
     private static Map<String, String> headers(ExternalContext command) {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("Idempotency-Key", command.id().toString());
         headers.put("User-Agent", "Tailrace");
-        put(headers, "Content-Type", command.payload().isPresent() ? command.contentType() : null);
-        put(headers, "X-Correlation-ID", command.origin().correlationId());
-        put(headers, "traceparent", command.origin().traceparent());
+        putIfValid(headers, "Content-Type", command.payload().isPresent() ? command.contentType() : null);
+        putIfValid(headers, "X-Correlation-ID", command.origin().correlationId());
+        putIfValid(headers, "traceparent", command.origin().traceparent());
         return headers;
     }
 
     /** Omits a value that is illegal in an HTTP header. It comes from the row, which cannot be corrected. */
-    private static void put(Map<String, String> headers, String header, @Nullable String value) {
+    private static void putIfValid(Map<String, String> headers, String header, @Nullable String value) {
         if (value != null && value.chars().allMatch(c -> c >= ' ' && c <= '~')) {
             headers.put(header, value);
         }

@@ -20,21 +20,21 @@ public final class Webhooks {
      * @throws StartRefused if a name already has a handler, a header is invalid, or the JVM's HTTP client cannot be
      *     configured
      */
-    public static Handlers added(Handlers handlers, Map<String, WebhookConfig> webhooks, Clock clock) {
+    public static Handlers addTo(Handlers handlers, Map<String, WebhookConfig> webhooks, Clock clock) {
         if (webhooks.isEmpty()) {
             return handlers;
         }
-        Receiver.allowHost();
-        Handlers.Builder all = handlers.toBuilder();
+        WebhookClient.configureHttpClient();
+        Handlers.Builder builder = handlers.toBuilder();
         new TreeMap<>(webhooks).forEach((name, config) -> {
             try {
-                Receiver receiver = new Receiver(config, InetAddress::getAllByName, null);
-                receiver.check();
-                all.add(new WebhookHandler(name, config, receiver, clock));
-            } catch (IllegalArgumentException refused) {
-                throw new StartRefused("executor.webhooks.%s: %s".formatted(name, refused.getMessage()));
+                WebhookClient client = new WebhookClient(config, InetAddress::getAllByName, null);
+                client.validateHeaders();
+                builder.add(new WebhookHandler(name, config, client, clock));
+            } catch (IllegalArgumentException e) {
+                throw new StartRefused("executor.webhooks.%s: %s".formatted(name, e.getMessage()));
             }
         });
-        return all.build();
+        return builder.build();
     }
 }

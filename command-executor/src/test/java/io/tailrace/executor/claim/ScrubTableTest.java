@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.redact.SecretPaths;
-import io.tailrace.executor.claim.ScrubTable.Mentioned;
+import io.tailrace.executor.claim.ScrubTable.RowReference;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -58,7 +58,7 @@ class ScrubTableTest {
 
     @Test
     void erasesOnlyConfiguredPathsAndIsIdempotent() throws SQLException {
-        UUID id = event(
+        UUID id = insertEvent(
                 "{ \"customer\":{\"card\":{\"no\":\"4711\"},\"name\":\"\\u00e9\"}, \"lines\":[{\"pin\":1},{\"pin\":[2]},3], \"total\":1e2 }",
                 null,
                 null,
@@ -72,17 +72,17 @@ class ScrubTableTest {
         assertThat(column(id, "headers::text")).isEqualTo("{\"API-Key\":\"\",\"region\":\"eu\"}");
         assertThat(column(id, "event_name || ordering_key || tenant_id")).isEqualTo("sales.placedkacme");
 
-        String where = column(id, "ctid::text");
+        String ctid = column(id, "ctid::text");
         assertThat(events.scrub(connection, id, PATHS)).isFalse();
-        assertThat(column(id, "ctid::text")).isEqualTo(where);
+        assertThat(column(id, "ctid::text")).isEqualTo(ctid);
         assertThat(events.scrub(connection, UUID.randomUUID(), PATHS)).isFalse();
     }
 
     @Test
     void erasesWholeBinaryPayloadUnlessItIsJson() throws SQLException {
-        UUID json = event(null, "{\"customer\":{\"card\":1}}", "application/json", null);
-        UUID other = event(null, "card=4711", "text/plain", "{\"region\":\"eu\"}");
-        UUID untyped = event(null, "{\"customer\":{\"card\":1}}", null, null);
+        UUID json = insertEvent(null, "{\"customer\":{\"card\":1}}", "application/json", null);
+        UUID other = insertEvent(null, "card=4711", "text/plain", "{\"region\":\"eu\"}");
+        UUID untyped = insertEvent(null, "{\"customer\":{\"card\":1}}", null, null);
         for (UUID id : List.of(json, other, untyped)) {
             assertThat(events.scrub(connection, id, PATHS)).isTrue();
         }
@@ -94,7 +94,7 @@ class ScrubTableTest {
 
     @Test
     void skipsEventsWithDuplicateId() throws SQLException {
-        UUID id = event("{\"customer\":{\"card\":1}}", null, null, null);
+        UUID id = insertEvent("{\"customer\":{\"card\":1}}", null, null, null);
         stack.execute("INSERT INTO tailrace.outbox (id, event_name) VALUES ('" + id + "', 'sales.other')");
         assertThat(events.scrub(connection, id, PATHS)).isFalse();
     }
@@ -102,22 +102,22 @@ class ScrubTableTest {
     /** A WAL message may reuse the id of a row that is not yet delivered. */
     @Test
     void skipsRowWithSameIdButDifferentNameOrKey() throws SQLException {
-        UUID id = event("{\"customer\":{\"card\":1}}", null, null, null);
-        assertThat(events.scrub(connection, new Mentioned(id, "sales.other", "k"), PATHS))
+        UUID id = insertEvent("{\"customer\":{\"card\":1}}", null, null, null);
+        assertThat(events.scrub(connection, new RowReference(id, "sales.other", "k"), PATHS))
                 .isFalse();
-        assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", "k-2"), PATHS))
+        assertThat(events.scrub(connection, new RowReference(id, "sales.placed", "k-2"), PATHS))
                 .isFalse();
-        assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", id.toString()), PATHS))
+        assertThat(events.scrub(connection, new RowReference(id, "sales.placed", id.toString()), PATHS))
                 .as("an unkeyed event uses its id as record key")
                 .isFalse();
-        assertThat(events.scrub(connection, new Mentioned(id, "sales.placed", "k"), PATHS))
+        assertThat(events.scrub(connection, new RowReference(id, "sales.placed", "k"), PATHS))
                 .isTrue();
     }
 
     /** A trigger's error message may contain the whole row. */
     @Test
     void describesRejectedUpdateWithoutServerMessage() throws SQLException {
-        UUID id = event("{\"customer\":{\"card\":4711}}", null, null, null);
+        UUID id = insertEvent("{\"customer\":{\"card\":4711}}", null, null, null);
         stack.execute(
                 "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'no: %', OLD; END $$",
                 "CREATE TRIGGER keep BEFORE UPDATE ON tailrace.outbox FOR EACH ROW EXECUTE FUNCTION keep()");
@@ -125,7 +125,7 @@ class ScrubTableTest {
                 .hasMessageContaining("4711")
                 .isInstanceOfSatisfying(
                         SQLException.class,
-                        refused -> assertThat(RowRefusal.of(refused)).isEqualTo("sqlState=P0001"));
+                        error -> assertThat(RedactedSqlError.describe(error)).isEqualTo("sqlState=P0001"));
         connection.rollback();
         stack.execute(
                 "DROP TRIGGER keep ON tailrace.outbox",
@@ -133,7 +133,8 @@ class ScrubTableTest {
         assertThatThrownBy(() -> events.scrub(connection, id, PATHS))
                 .isInstanceOfSatisfying(
                         SQLException.class,
-                        refused -> assertThat(RowRefusal.of(refused)).isEqualTo("sqlState=23514 constraint=has_card"));
+                        error -> assertThat(RedactedSqlError.describe(error))
+                                .isEqualTo("sqlState=23514 constraint=has_card"));
         connection.rollback();
     }
 
@@ -146,7 +147,7 @@ class ScrubTableTest {
         stack.execute(
                 "CREATE PUBLICATION other FOR ALL TABLES",
                 "CREATE TABLE tailrace.later PARTITION OF tailrace.outbox FOR VALUES FROM ('2999-01-01') TO (MAXVALUE)");
-        UUID id = event("{\"customer\":{\"card\":4711}}", null, null, null);
+        UUID id = insertEvent("{\"customer\":{\"card\":4711}}", null, null, null);
         assertThat(events.scrub(connection, id, PATHS)).isTrue();
     }
 
@@ -173,10 +174,10 @@ class ScrubTableTest {
                 row.next();
                 xid = row.getLong(1);
             }
-            assertThat(events.isUnseen(connection, id, xid)).isTrue();
+            assertThat(events.isNotYetVisible(connection, id, xid)).isTrue();
             writer.rollback();
             connection.commit();
-            assertThat(events.isUnseen(connection, id, xid)).isFalse();
+            assertThat(events.isNotYetVisible(connection, id, xid)).isFalse();
         }
     }
 
@@ -193,14 +194,14 @@ class ScrubTableTest {
                 row.next();
                 xid = row.getLong(1);
             }
-            assertThat(commands.isUnseen(connection, id, xid)).isTrue();
+            assertThat(commands.isNotYetVisible(connection, id, xid)).isTrue();
             writer.rollback();
             connection.commit();
-            assertThat(commands.isUnseen(connection, id, xid)).isFalse();
+            assertThat(commands.isNotYetVisible(connection, id, xid)).isFalse();
         }
     }
 
-    private UUID event(
+    private UUID insertEvent(
             @Nullable String json, @Nullable String binary, @Nullable String contentType, @Nullable String headers)
             throws SQLException {
         try (Connection writer = stack.connect();

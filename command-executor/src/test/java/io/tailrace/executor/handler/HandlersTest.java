@@ -9,17 +9,17 @@ import org.junit.jupiter.api.Test;
 
 class HandlersTest {
 
-    private record Named(Set<String> names) implements CommandHandler {
+    private record NamedHandler(Set<String> names) implements CommandHandler {
         @Override
         public Result handle(CommandContext command) {
             return Result.success();
         }
     }
 
-    private record Ranged(Set<String> names, Optional<Versions> versions) implements CommandHandler {
+    private record VersionRangeHandler(Set<String> names, Optional<Versions> versions) implements CommandHandler {
 
-        static Ranged of(String name, Versions versions) {
-            return new Ranged(Set.of(name), Optional.of(versions));
+        static VersionRangeHandler of(String name, Versions versions) {
+            return new VersionRangeHandler(Set.of(name), Optional.of(versions));
         }
 
         @Override
@@ -28,7 +28,7 @@ class HandlersTest {
         }
     }
 
-    private record Around(int order, String name) implements CommandInterceptor {
+    private record OrderedInterceptor(int order, String name) implements CommandInterceptor {
         @Override
         public Result around(CommandContext command, Next next) throws Exception {
             return next.proceed();
@@ -37,8 +37,8 @@ class HandlersTest {
 
     @Test
     void findsHandlerOnlyByItsNames() {
-        Named one = new Named(Set.of("ship", "ship.v2"));
-        Handlers handlers = Handlers.of(one, new Named(Set.of("bill")));
+        NamedHandler one = new NamedHandler(Set.of("ship", "ship.v2"));
+        Handlers handlers = Handlers.of(one, new NamedHandler(Set.of("bill")));
         assertThat(handlers.find("ship.v2")).containsSame(one);
         assertThat(handlers.find("ship.v3")).isEmpty();
         assertThat(handlers.names()).containsExactlyInAnyOrder("ship", "ship.v2", "bill");
@@ -46,14 +46,14 @@ class HandlersTest {
 
     @Test
     void findsVersionedHandlerUnderEachName() {
-        Ranged old = new Ranged(Set.of("ship", "send.out"), Optional.of(Versions.upTo(2)));
-        Ranged young = Ranged.of("ship", Versions.between(3, 4));
-        Named other = new Named(Set.of("ship.v9"));
-        Handlers handlers = Handlers.of(old, young, other);
+        VersionRangeHandler old = new VersionRangeHandler(Set.of("ship", "send.out"), Optional.of(Versions.upTo(2)));
+        VersionRangeHandler newer = VersionRangeHandler.of("ship", Versions.between(3, 4));
+        NamedHandler other = new NamedHandler(Set.of("ship.v9"));
+        Handlers handlers = Handlers.of(old, newer, other);
         for (String name : new String[] {"ship", "ship.v1", "ship.v2", "send.out", "send.out.v2"}) {
             assertThat(handlers.find(name)).as(name).containsSame(old);
         }
-        assertThat(handlers.find("ship.v3")).containsSame(young);
+        assertThat(handlers.find("ship.v3")).containsSame(newer);
         assertThat(handlers.find("ship.v9")).containsSame(other);
         assertThat(handlers.find("ship.v5")).isEmpty();
         assertThat(handlers.find("send.out.v3")).isEmpty();
@@ -63,26 +63,28 @@ class HandlersTest {
 
     @Test
     void rejectsInvalidRegistrationAndNamesCause() {
-        assertThatThrownBy(() -> Handlers.of(new Named(Set.of("ship")), new Named(Set.of("bill", "ship"))))
+        assertThatThrownBy(
+                        () -> Handlers.of(new NamedHandler(Set.of("ship")), new NamedHandler(Set.of("bill", "ship"))))
                 .hasMessageContaining("'ship'")
-                .hasMessageContaining(Named.class.getName());
-        assertThatThrownBy(() -> Handlers.of(new Named(Set.of()))).hasMessageContaining("no command name");
-        assertThatThrownBy(() -> Handlers.of(new Named(Set.of("no name")))).hasMessageContaining("'no name'");
-        Ranged upToThree = Ranged.of("ship", Versions.upTo(3));
-        assertThatThrownBy(() -> Handlers.of(upToThree, Ranged.of("ship", Versions.between(3, 4))))
+                .hasMessageContaining(NamedHandler.class.getName());
+        assertThatThrownBy(() -> Handlers.of(new NamedHandler(Set.of()))).hasMessageContaining("no command name");
+        assertThatThrownBy(() -> Handlers.of(new NamedHandler(Set.of("no name"))))
+                .hasMessageContaining("'no name'");
+        VersionRangeHandler upToThree = VersionRangeHandler.of("ship", Versions.upTo(3));
+        assertThatThrownBy(() -> Handlers.of(upToThree, VersionRangeHandler.of("ship", Versions.between(3, 4))))
                 .hasMessageContaining("'ship'");
-        assertThatThrownBy(() -> Handlers.of(upToThree, new Named(Set.of("ship"))))
+        assertThatThrownBy(() -> Handlers.of(upToThree, new NamedHandler(Set.of("ship"))))
                 .hasMessageContaining("'ship'");
-        assertThatThrownBy(() -> Handlers.of(new Named(Set.of("ship.v3")), upToThree))
+        assertThatThrownBy(() -> Handlers.of(new NamedHandler(Set.of("ship.v3")), upToThree))
                 .hasMessageContaining("'ship.v3'");
-        assertThatThrownBy(() -> Handlers.of(Ranged.of("ship.v2", Versions.upTo(2))))
+        assertThatThrownBy(() -> Handlers.of(VersionRangeHandler.of("ship.v2", Versions.upTo(2))))
                 .hasMessageContaining("remove the version from the name");
         Upcaster one = Upcaster.of("ship", 1, payload -> payload);
         assertThatThrownBy(() -> Handlers.builder().add(one).add(Upcaster.of("ship", 1, payload -> payload)))
                 .hasMessageContaining("version 1 of 'ship'");
     }
 
-    private record OfEvents(String pattern, Optional<Versions> versions) implements EventHandler {
+    private record PatternHandler(String pattern, Optional<Versions> versions) implements EventHandler {
         @Override
         public String subscription() {
             return "billing";
@@ -101,13 +103,13 @@ class HandlersTest {
 
     @Test
     void unmatchedEventVersionFallsBackToNextPattern() {
-        OfEvents old = new OfEvents("sales.order", Optional.of(Versions.upTo(2)));
-        OfEvents young = new OfEvents("sales.order", Optional.of(Versions.between(3, 4)));
-        OfEvents second = new OfEvents("stock.moved.v2", Optional.empty());
+        PatternHandler old = new PatternHandler("sales.order", Optional.of(Versions.upTo(2)));
+        PatternHandler newer = new PatternHandler("sales.order", Optional.of(Versions.between(3, 4)));
+        PatternHandler second = new PatternHandler("stock.moved.v2", Optional.empty());
         EventHandlers events =
-                Handlers.builder().add(old).add(young).add(second).build().events();
+                Handlers.builder().add(old).add(newer).add(second).build().events();
         assertThat(events.find("billing", "sales.order", 2)).containsSame(old);
-        assertThat(events.find("billing", "sales.order.v4", 4)).containsSame(young);
+        assertThat(events.find("billing", "sales.order.v4", 4)).containsSame(newer);
         assertThat(events.find("billing", "sales.order", 5)).isEmpty();
         assertThat(events.find("shipping", "sales.order", 2)).isEmpty();
         for (String name : new String[] {"sales.order", "sales.order.v4", "stock.moved", "stock.moved.v2"}) {
@@ -116,12 +118,12 @@ class HandlersTest {
         for (String name : new String[] {"sales.order.v5", "stock.moved.v3", "sales.refund", "no name"}) {
             assertThat(events.handles("billing", name)).as(name).isFalse();
         }
-        OfEvents all = new OfEvents("*", Optional.empty());
+        PatternHandler all = new PatternHandler("*", Optional.empty());
         Handlers.Builder more = Handlers.builder().add(old).add(all);
         assertThat(more.build().events().find("billing", "sales.order", 5)).containsSame(all);
-        assertThatThrownBy(() -> more.add(new OfEvents("sales.order", Optional.of(Versions.between(2, 3)))))
+        assertThatThrownBy(() -> more.add(new PatternHandler("sales.order", Optional.of(Versions.between(2, 3)))))
                 .hasMessageContaining("handle 'sales.order' for subscription billing");
-        assertThatThrownBy(() -> more.add(new OfEvents("sales.order.v2", Optional.of(Versions.upTo(2)))))
+        assertThatThrownBy(() -> more.add(new PatternHandler("sales.order.v2", Optional.of(Versions.upTo(2)))))
                 .hasMessageContaining("remove the version from the pattern");
         assertThatThrownBy(() -> more.add(Upcaster.ofEvent("order", 1, payload -> payload)))
                 .hasMessageContaining("'order'");
@@ -129,9 +131,9 @@ class HandlersTest {
 
     @Test
     void sortsInterceptorsByOrderThenRegistration() {
-        Around first = new Around(0, "first");
-        Around second = new Around(0, "second");
-        Around outer = new Around(-1, "outer");
+        OrderedInterceptor first = new OrderedInterceptor(0, "first");
+        OrderedInterceptor second = new OrderedInterceptor(0, "second");
+        OrderedInterceptor outer = new OrderedInterceptor(-1, "outer");
         assertThat(Handlers.builder().add(first).add(second).add(outer).build().interceptors())
                 .containsExactly(outer, first, second);
     }

@@ -14,7 +14,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.claim.CommandRow;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -23,7 +23,7 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.handler.Versions;
-import io.tailrace.executor.payload.Payloads;
+import io.tailrace.executor.payload.PayloadMapping;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.DayOfWeek;
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PayloadReaderTest {
 
-    private static final Upcaster TO_2 = Upcaster.of("ship", 1, PayloadReaderTest::named);
+    private static final Upcaster TO_2 = Upcaster.of("ship", 1, PayloadReaderTest::renameNameToCustomer);
     private static final Upcaster TO_3 = Upcaster.of("ship", 2, payload -> ((ObjectNode) payload).put("express", true));
 
     record Line(String sku, int count) {}
@@ -105,20 +105,20 @@ class PayloadReaderTest {
         }
     }
 
-    private static JsonNode named(JsonNode payload) {
+    private static JsonNode renameNameToCustomer(JsonNode payload) {
         ObjectNode order = (ObjectNode) payload;
         return order.set("customer", order.remove("name"));
     }
 
     @Test
     void errorNamesFieldAndPositionButNotValue() {
-        unreadable(
+        assertUnreadable(
                 "{\"customer\": \"c\", \"lines\": [{\"sku\": \"a\", \"count\": 1},\n {\"sku\": \"b\", \"count\": \"s3cret\"}]}",
                 "the value does not fit int in field lines[1].count at line 2, column 24 (InvalidFormatException)");
-        unreadable("{\"lines\": \"s3cret\"}", "in field lines at line 1, column 11");
-        unreadable("{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " refuses it at line 1");
-        unreadable("{\"customer\": s3cret}", "invalid JSON");
-        unreadable("null", "the payload is null");
+        assertUnreadable("{\"lines\": \"s3cret\"}", "in field lines at line 1, column 11");
+        assertUnreadable("{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " refuses it at line 1");
+        assertUnreadable("{\"customer\": s3cret}", "invalid JSON");
+        assertUnreadable("null", "the payload is null");
     }
 
     @ParameterizedTest
@@ -144,16 +144,16 @@ class PayloadReaderTest {
     void rejectsLossyOrMissingValues(String payload, String problem, String field) {
         Handlers upcasting =
                 Handlers.builder().add(Upcaster.of("ship", 1, same -> same)).build();
-        assertThatThrownBy(() -> mixed(Handlers.none(), payload))
+        assertThatThrownBy(() -> readMixed(Handlers.none(), payload))
                 .isInstanceOf(PayloadUnreadable.class)
                 .hasMessageContainingAll(problem, " " + field + " ")
                 .hasMessageNotContaining("4711");
-        assertThatThrownBy(() -> mixed(upcasting, payload)).hasMessageContaining(problem);
+        assertThatThrownBy(() -> readMixed(upcasting, payload)).hasMessageContaining(problem);
     }
 
     @Test
     void acceptsLosslessConversions() throws Exception {
-        Mixed read = mixed(Handlers.none(), """
+        Mixed read = readMixed(Handlers.none(), """
                 {"card": {"cents": 9007199254740993.0}, "bean": {"cents": 0}, "flat": {"id": 0, "cents": 0},
                  "count": "42", "rows": [[42.0, 1e2]], "flag": 1, "unknown": 1.5}""");
         assertThat(read.card().cents()).isEqualTo(9007199254740993L);
@@ -166,21 +166,21 @@ class PayloadReaderTest {
 
     @Test
     void usesCustomObjectMapper() throws Exception {
-        ObjectMapper own = PayloadMapper.strict()
+        ObjectMapper custom = PayloadMapper.strict()
                 .propertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE)
                 .build();
         Handlers handlers =
-                Handlers.builder().objectMapper(own).build().toBuilder().build();
-        assertThat(mixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
-        assertThat(new EventHandling("billing", handlers, Handling.Whole::of).mapper())
-                .isSameAs(own);
+                Handlers.builder().objectMapper(custom).build().toBuilder().build();
+        assertThat(readMixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
+        assertThat(new EventChannelHandlers("billing", handlers, ChannelHandlers.LoadResult::of).mapper())
+                .isSameAs(custom);
     }
 
-    private static Mixed mixed(Handlers handlers, String payload) throws PayloadUnreadable {
+    private static Mixed readMixed(Handlers handlers, String payload) throws PayloadUnreadable {
         return read(handlers, "ship", payload, new Ship(Optional.empty()), Mixed.class);
     }
 
-    private static void unreadable(String payload, String problem) {
+    private static void assertUnreadable(String payload, String problem) {
         assertThatThrownBy(() -> read(Handlers.none(), "ship", payload, new Ship(Optional.empty()), Order.class))
                 .isInstanceOf(PayloadUnreadable.class)
                 .hasMessageContaining(problem)
@@ -201,13 +201,13 @@ class PayloadReaderTest {
                 .isEqualTo(new Shipment("c", false));
         assertThat(read(upcasting, "ship", "{\"name\":\"c\"}", toTwo, Shipment.class))
                 .isEqualTo(new Shipment("c", false));
-        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
                         .version(row("ship", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(3);
-        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
                         .version(row("ship", "{}"), OptionalInt.empty(), toTwo))
                 .isEqualTo(2);
-        assertThat(new PayloadReader(upcasting.upcasters(), Payloads.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
                         .version(row("other.v7", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(7);
     }
@@ -241,19 +241,19 @@ class PayloadReaderTest {
 
     private static <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
-        return new PayloadReader(handlers.upcasters(), new CommandHandling(handlers).mapper())
+        return new PayloadReader(handlers.upcasters(), new CommandChannelHandlers(handlers).mapper())
                 .read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 
-    private static CommandRow row(String name, String payload) {
-        return new CommandRow(
+    private static ClaimedRow row(String name, String payload) {
+        return new ClaimedRow(
                 name,
                 null,
                 Bytes.utf8(payload),
                 "application/json",
                 null,
                 Origin.NONE,
-                new CommandRow.Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null),
+                new ClaimedRow.Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null),
                 0);
     }
 }

@@ -32,8 +32,8 @@ class RetryAfterTest {
                 "Sun, 01 Mar 2037 12:00:00 GMT | PT1H",
                 "Sun, 31 Feb 2026 12:00:00 GMT | PT10S",
             })
-    void parsesHeaderOrUsesFallback(@Nullable String said, Duration wanted) {
-        assertThat(RetryAfter.of(Optional.ofNullable(said), NOW, Duration.ofSeconds(10)))
-                .isEqualTo(wanted);
+    void parsesHeaderOrUsesFallback(@Nullable String header, Duration expected) {
+        assertThat(RetryAfter.of(Optional.ofNullable(header), NOW, Duration.ofSeconds(10)))
+                .isEqualTo(expected);
     }
 }

@@ -1,6 +1,6 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.config.Section.Value;
+import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
@@ -31,29 +31,33 @@ public final class ConfigReader {
      * @param surroundings resolves placeholders
      */
     public static Outcome read(Map<String, ?> tree, Map<String, Integer> lines, Surroundings surroundings) {
-        Section.Report report = new Section.Report(lines, new Placeholders(surroundings), knownPaths());
-        Section top = Section.top(tree, report);
-        Value<TailraceConfig> config = config(top);
+        ConfigSection.ParseContext report =
+                new ConfigSection.ParseContext(lines, new PlaceholderResolver(surroundings), knownPaths());
+        ConfigSection root = ConfigSection.root(tree, report);
+        Value<TailraceConfig> config = readConfig(root);
         List<Problem> problems = report.problems();
-        return problems.isEmpty() ? new Read(config.get()) : new Refused(problems);
+        return problems.isEmpty() ? new Valid(config.get()) : new Invalid(problems);
     }
 
-    private static Value<TailraceConfig> config(Section top) {
-        Value<Namespace> namespace = top.make(Keys.NAMESPACE, () -> new Namespace(top.get(Keys.NAMESPACE)));
-        Value<List<SourceConfig>> sources = SourceReader.read(top);
-        Value<KafkaConfig> kafka = kafka(top.section("kafka"));
-        Value<TopicsConfig> topics = topics(top.section("topics"));
-        Value<OutboxConfig> outbox = outbox(top.section("outbox"));
-        Value<EngineConfig> engine = engine(top.section("engine"));
-        Map<String, Section> subscribed = top.section("subscriptions").sections();
-        Value<RouterConfig> router = router(top.section("router"), namespace, List.copyOf(subscribed.keySet()));
-        Value<ExecutorConfig> executor = executor(top.section("executor"));
+    private static Value<TailraceConfig> readConfig(ConfigSection root) {
+        Value<Namespace> namespace =
+                root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
+        Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
+        Value<KafkaConfig> kafka = readKafka(root.section("kafka"));
+        Value<TopicsConfig> topics = readTopics(root.section("topics"));
+        Value<OutboxConfig> outbox = readOutbox(root.section("outbox"));
+        Value<EngineConfig> engine = readEngine(root.section("engine"));
+        Map<String, ConfigSection> subscriptionSections =
+                root.section("subscriptions").sections();
+        Value<RouterConfig> router =
+                readRouter(root.section("router"), namespace, List.copyOf(subscriptionSections.keySet()));
+        Value<ExecutorConfig> executor = readExecutor(root.section("executor"));
         List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
-        subscribed.forEach((called, section) -> subscriptions.add(subscription(called, section)));
-        Value<RedactConfig> redact = redact(top.section("redact"));
-        Value<RetentionConfig> retention = retention(top.section("retention"));
-        Value<HttpConfig> http = http(top.section("http"));
-        return top.make(() -> new TailraceConfig(
+        subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
+        Value<RedactConfig> redact = readRedact(root.section("redact"));
+        Value<RetentionConfig> retention = readRetention(root.section("retention"));
+        Value<HttpConfig> http = readHttp(root.section("http"));
+        return root.build(() -> new TailraceConfig(
                 namespace.get(),
                 sources.get(),
                 kafka.get(),
@@ -68,131 +72,137 @@ public final class ConfigReader {
                 http.get()));
     }
 
-    private static Value<KafkaConfig> kafka(Section section) {
-        Section below = section.section("properties");
-        Map<String, String> properties = below.texts();
-        Value<String> servers = section.make(
-                Keys.BOOTSTRAP_SERVERS, () -> Addresses.brokers(section.get(Keys.BOOTSTRAP_SERVERS), properties));
-        return section.make(() -> new KafkaConfig(servers.get(), properties, below.textsFromFiles()));
+    private static Value<KafkaConfig> readKafka(ConfigSection section) {
+        ConfigSection child = section.section("properties");
+        Map<String, String> properties = child.strings();
+        Value<String> servers = section.build(
+                ConfigKeys.BOOTSTRAP_SERVERS,
+                () -> AddressParser.parseBrokers(section.get(ConfigKeys.BOOTSTRAP_SERVERS), properties));
+        return section.build(() -> new KafkaConfig(servers.get(), properties, child.fileBackedValues()));
     }
 
-    private static Value<TopicsConfig> topics(Section section) {
-        return section.make(() -> new TopicsConfig(
-                section.get(Keys.PARTITIONS),
-                section.get(Keys.REPLICATION),
-                section.get(Keys.MIN_INSYNC_REPLICAS),
-                section.get(Keys.AUTO_CREATE),
-                Math.toIntExact(section.get(Keys.MAX_MESSAGE_BYTES)),
-                section.get(Keys.RAW_RETENTION)));
+    private static Value<TopicsConfig> readTopics(ConfigSection section) {
+        return section.build(() -> new TopicsConfig(
+                section.get(ConfigKeys.PARTITIONS),
+                section.get(ConfigKeys.REPLICATION),
+                section.get(ConfigKeys.MIN_INSYNC_REPLICAS),
+                section.get(ConfigKeys.AUTO_CREATE),
+                Math.toIntExact(section.get(ConfigKeys.MAX_MESSAGE_BYTES)),
+                section.get(ConfigKeys.RAW_RETENTION)));
     }
 
-    private static Value<OutboxConfig> outbox(Section section) {
-        return section.make(() -> new OutboxConfig(section.get(Keys.OUTBOX_MODE)));
+    private static Value<OutboxConfig> readOutbox(ConfigSection section) {
+        return section.build(() -> new OutboxConfig(section.get(ConfigKeys.OUTBOX_MODE)));
     }
 
-    private static Value<EngineConfig> engine(Section section) {
-        return section.make(() -> new EngineConfig(
-                section.get(Keys.POLL_INTERVAL),
-                section.get(Keys.MAX_BATCH_SIZE),
-                section.get(Keys.MAX_QUEUE_SIZE),
-                section.get(Keys.MAX_QUEUE_BYTES),
-                section.get(Keys.HEARTBEAT_INTERVAL),
-                section.get(Keys.ENGINE_STOP_TIMEOUT)));
+    private static Value<EngineConfig> readEngine(ConfigSection section) {
+        return section.build(() -> new EngineConfig(
+                section.get(ConfigKeys.POLL_INTERVAL),
+                section.get(ConfigKeys.MAX_BATCH_SIZE),
+                section.get(ConfigKeys.MAX_QUEUE_SIZE),
+                section.get(ConfigKeys.MAX_QUEUE_BYTES),
+                section.get(ConfigKeys.HEARTBEAT_INTERVAL),
+                section.get(ConfigKeys.ENGINE_STOP_TIMEOUT)));
     }
 
-    private static Value<RouterConfig> router(Section section, Value<Namespace> namespace, List<String> subscriptions) {
-        Value<RetryPolicy> retry = retry(section.section("retry"), Keys.ROUTER_RETRY);
+    private static Value<RouterConfig> readRouter(
+            ConfigSection section, Value<Namespace> namespace, List<String> subscriptions) {
+        Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.ROUTER_RETRY);
         Value<RoutesConfig> routes = RoutesReader.read(section.section("routes"), namespace, retry, subscriptions);
-        return section.make(() -> new RouterConfig(
+        return section.build(() -> new RouterConfig(
                 routes.get(),
                 retry.get(),
-                section.get(Keys.GUARANTEE),
-                section.get(Keys.COMMIT_INTERVAL),
-                section.get(Keys.THREADS),
-                Path.of(section.get(Keys.STATE_DIRECTORY)),
-                section.get(Keys.INSTANCE_ID),
-                section.get(Keys.STREAMS_ERROR_HEADERS)));
+                section.get(ConfigKeys.GUARANTEE),
+                section.get(ConfigKeys.COMMIT_INTERVAL),
+                section.get(ConfigKeys.THREADS),
+                Path.of(section.get(ConfigKeys.STATE_DIRECTORY)),
+                section.get(ConfigKeys.INSTANCE_ID),
+                section.get(ConfigKeys.STREAMS_ERROR_HEADERS)));
     }
 
-    private static Value<RetryPolicy> retry(Section section, Keys.Retry keys) {
-        return retry(section, keys, Value.of(keys.byDefault()));
+    private static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys) {
+        return readRetry(section, keys, Value.of(keys.defaultValue()));
     }
 
     /** Reads a retry policy; absent keys are inherited from the parent policy. */
-    static Value<RetryPolicy> retry(Section section, Keys.Retry keys, Value<RetryPolicy> common) {
-        RetryPolicy inherited = common.orElse(keys.byDefault());
-        return section.make(() -> new RetryPolicy(
+    static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys, Value<RetryPolicy> parent) {
+        RetryPolicy inherited = parent.orElse(keys.defaultValue());
+        return section.build(() -> new RetryPolicy(
                 section.get(keys.base(), inherited.base()),
                 section.get(keys.cap(), inherited.cap()),
                 section.get(keys.maxAttempts(), inherited.maxAttempts())));
     }
 
-    private static Value<ExecutorConfig> executor(Section section) {
-        Value<RetryPolicy> retry = retry(section.section("retry"), Keys.EXECUTOR_RETRY);
+    private static Value<ExecutorConfig> readExecutor(ConfigSection section) {
+        Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.EXECUTOR_RETRY);
         Map<String, Value<RetryPolicy>> byName = new HashMap<>();
         Map<String, Value<OnDeadLetter>> onDeadLetterByName = new HashMap<>();
-        section.section("retry-by-name").sections().forEach((name, below) -> {
-            byName.put(name, retry(below, Keys.RETRY_BY_NAME, retry));
-            if (below.has("on-dead-letter")) {
-                onDeadLetterByName.put(name, below.value(Keys.ON_DEAD_LETTER_BY_NAME));
+        section.section("retry-by-name").sections().forEach((name, child) -> {
+            byName.put(name, readRetry(child, ConfigKeys.RETRY_BY_NAME, retry));
+            if (child.has("on-dead-letter")) {
+                onDeadLetterByName.put(name, child.value(ConfigKeys.ON_DEAD_LETTER_BY_NAME));
             }
         });
-        Map<String, String> switchedOff = section.section("switched-off").texts();
+        Map<String, String> switchedOff = section.section("switched-off").strings();
         Map<String, Value<WebhookConfig>> webhooks = new HashMap<>();
-        section.section("webhooks").sections().forEach((name, below) -> webhooks.put(name, webhook(below)));
-        return section.make(() -> new ExecutorConfig(
-                section.get(Keys.WORKERS),
+        section.section("webhooks").sections().forEach((name, child) -> webhooks.put(name, readWebhook(child)));
+        return section.build(() -> new ExecutorConfig(
+                section.get(ConfigKeys.WORKERS),
                 retry.get(),
                 valuesOf(byName),
-                section.get(Keys.HANDLER_TIMEOUT),
-                section.get(Keys.ON_MISSING_HANDLER),
-                section.get(Keys.EXECUTOR_STOP_TIMEOUT),
+                section.get(ConfigKeys.HANDLER_TIMEOUT),
+                section.get(ConfigKeys.ON_MISSING_HANDLER),
+                section.get(ConfigKeys.EXECUTOR_STOP_TIMEOUT),
                 switchedOff,
-                section.get(Keys.EXTERNAL_LEASE),
+                section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
-                new DeadLetterPolicy(section.get(Keys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName))));
+                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName))));
     }
 
-    private static Value<WebhookConfig> webhook(Section section) {
-        Map<String, Secret> headers = section.section("headers").texts().entrySet().stream()
+    private static Value<WebhookConfig> readWebhook(ConfigSection section) {
+        Map<String, Secret> headers = section.section("headers").strings().entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, header -> Secret.of(header.getValue())));
-        return section.make(() -> new WebhookConfig(
-                Secret.of(section.get(Keys.WEBHOOK_URL)),
-                section.get(Keys.WEBHOOK_TIMEOUT),
-                section.get(Keys.WEBHOOK_CONNECT_TIMEOUT),
-                section.get(Keys.WEBHOOK_RETRY_AFTER),
-                section.get(Keys.WEBHOOK_ALLOW_PRIVATE),
+        return section.build(() -> new WebhookConfig(
+                Secret.of(section.get(ConfigKeys.WEBHOOK_URL)),
+                section.get(ConfigKeys.WEBHOOK_TIMEOUT),
+                section.get(ConfigKeys.WEBHOOK_CONNECT_TIMEOUT),
+                section.get(ConfigKeys.WEBHOOK_RETRY_AFTER),
+                section.get(ConfigKeys.WEBHOOK_ALLOW_PRIVATE),
                 headers));
     }
 
-    private static Value<SubscriptionConfig> subscription(String name, Section section) {
-        Value<List<String>> events = section.texts(Keys.SUBSCRIPTION_EVENTS);
-        Value<RetryPolicy> retry = retry(section.section("retry"), Keys.SUBSCRIPTION_RETRY);
-        Map<String, String> switchedOff = section.section("switched-off").texts();
-        return section.make(() -> new SubscriptionConfig(
+    private static Value<SubscriptionConfig> readSubscription(String name, ConfigSection section) {
+        Value<List<String>> events = section.strings(ConfigKeys.SUBSCRIPTION_EVENTS);
+        Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.SUBSCRIPTION_RETRY);
+        Map<String, String> switchedOff = section.section("switched-off").strings();
+        return section.build(() -> new SubscriptionConfig(
                 name,
                 events.get(),
-                section.get(Keys.SUBSCRIPTION_FROM),
-                section.get(Keys.SUBSCRIPTION_WORKERS),
+                section.get(ConfigKeys.SUBSCRIPTION_FROM),
+                section.get(ConfigKeys.SUBSCRIPTION_WORKERS),
                 retry.get(),
-                section.get(Keys.SUBSCRIPTION_ON_DEAD_LETTER),
-                new MissingConfig(section.get(Keys.SUBSCRIPTION_ON_MISSING_HANDLER), switchedOff)));
+                section.get(ConfigKeys.SUBSCRIPTION_ON_DEAD_LETTER),
+                new MissingConfig(section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER), switchedOff)));
     }
 
-    private static Value<RedactConfig> redact(Section section) {
+    private static Value<RedactConfig> readRedact(ConfigSection section) {
         Map<String, List<String>> events = section.section("events").lists();
         Map<String, List<String>> commands = section.section("commands").lists();
-        return section.make(() -> new RedactConfig(events, commands, section.get(Keys.SCRUB)));
+        return section.build(() -> new RedactConfig(events, commands, section.get(ConfigKeys.SCRUB)));
     }
 
-    private static Value<RetentionConfig> retention(Section section) {
-        return section.make(() -> new RetentionConfig(
-                section.get(Keys.RETENTION_DONE), section.get(Keys.RETENTION_DEAD), section.get(Keys.RETENTION_EVERY)));
+    private static Value<RetentionConfig> readRetention(ConfigSection section) {
+        return section.build(() -> new RetentionConfig(
+                section.get(ConfigKeys.RETENTION_DONE),
+                section.get(ConfigKeys.RETENTION_DEAD),
+                section.get(ConfigKeys.RETENTION_EVERY)));
     }
 
-    private static Value<HttpConfig> http(Section section) {
-        return section.make(() -> new HttpConfig(
-                section.get(Keys.HTTP_ENABLED), section.get(Keys.HTTP_HOST), section.get(Keys.HTTP_PORT)));
+    private static Value<HttpConfig> readHttp(ConfigSection section) {
+        return section.build(() -> new HttpConfig(
+                section.get(ConfigKeys.HTTP_ENABLED),
+                section.get(ConfigKeys.HTTP_HOST),
+                section.get(ConfigKeys.HTTP_PORT)));
     }
 
     private static <T> Map<String, T> valuesOf(Map<String, Value<T>> values) {
@@ -204,7 +214,7 @@ public final class ConfigReader {
     /** Returns the paths of all keys and their enclosing sections. */
     private static List<String> knownPaths() {
         Set<String> paths = new LinkedHashSet<>();
-        for (Key<?> key : Keys.ALL) {
+        for (ConfigKey<?> key : ConfigKeys.ALL) {
             String path = key.path().replace(".*", "");
             paths.add(path);
             for (int dot = path.indexOf('.'); dot >= 0; dot = path.indexOf('.', dot + 1)) {
@@ -221,14 +231,14 @@ public final class ConfigReader {
         <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused);
     }
 
-    private record Read(TailraceConfig config) implements Outcome {
+    private record Valid(TailraceConfig readConfig) implements Outcome {
         @Override
         public <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused) {
-            return read.apply(config);
+            return read.apply(readConfig);
         }
     }
 
-    private record Refused(List<Problem> problems) implements Outcome {
+    private record Invalid(List<Problem> problems) implements Outcome {
         @Override
         public <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused) {
             return refused.apply(problems);

@@ -18,17 +18,17 @@ public final class ConfigReference {
                 `tailrace config reference` prints these keys. `*` stands for a name of your choice, `[]` for a list element.
                 Durations are written as `250ms`, `10s`, `5m`, `2h` or `14d`, sizes as bytes, `64KiB`, `1MiB` or `2GiB`.
                 """);
-        sections().forEach((section, keys) -> {
+        keysBySection().forEach((section, keys) -> {
             page.append("\n## ").append(section).append("\n\n");
             page.append("| key | value | default | meaning |\n|---|---|---|---|\n");
-            keys.forEach(key -> page.append(row(key)));
+            keys.forEach(key -> page.append(formatRow(key)));
         });
         return page.toString();
     }
 
-    private static Map<String, List<Key<?>>> sections() {
-        Map<String, List<Key<?>>> sections = new LinkedHashMap<>();
-        for (Key<?> key : Keys.ALL) {
+    private static Map<String, List<ConfigKey<?>>> keysBySection() {
+        Map<String, List<ConfigKey<?>>> sections = new LinkedHashMap<>();
+        for (ConfigKey<?> key : ConfigKeys.ALL) {
             int dot = key.path().indexOf('.');
             sections.computeIfAbsent(dot < 0 ? key.path() : key.path().substring(0, dot), absent -> new ArrayList<>())
                     .add(key);
@@ -36,19 +36,19 @@ public final class ConfigReference {
         return sections;
     }
 
-    private static String row(Key<?> key) {
+    private static String formatRow(ConfigKey<?> key) {
         String range = key.type().range().isEmpty() ? "" : "; " + key.type().range();
         return "| `%s` | %s | %s | %s |\n"
-                .formatted(key.path(), key.type().form() + range, byDefault(key), key.description());
+                .formatted(key.path(), key.type().displayName() + range, formatDefault(key), key.description());
     }
 
-    private static String byDefault(Key<?> key) {
+    private static String formatDefault(ConfigKey<?> key) {
         if (key.inherited() != null) {
             return key.inherited();
         }
-        if (key.byDefault() == null) {
+        if (key.defaultValue() == null) {
             return key.path().contains("[]") || key.path().contains(".*.") ? "required in each" : "**required**";
         }
-        return key.byDefault().isEmpty() ? "none" : "`" + key.byDefault() + "`";
+        return key.defaultValue().isEmpty() ? "none" : "`" + key.defaultValue() + "`";
     }
 }

@@ -13,7 +13,7 @@ public final class DriverProperties {
     private static final Set<String> PLUG_INS =
             names("authenticationPluginClassName sslfactory sslhostnameverifier sslpasswordcallback");
 
-    private static final Set<String> PASSED = names("""
+    private static final Set<String> ALLOWED = names("""
             assumeMinServerVersion cancelSignalTimeout channelBinding classLoaderStrategy connectExecutor connectExecutorArg
             connectTimeout currentSchema databaseMetadataCacheFields databaseMetadataCacheFieldsMiB escapeSyntaxCallMode
             flushCacheOnDdl groupStartupParameters gssEncMode gsslib gssResponseTimeout gssUseDefaultCreds hostRecheckSeconds
@@ -24,7 +24,7 @@ public final class DriverProperties {
             xmlFactoryFactory""");
 
     /** Forbidden properties, grouped by the reason shown to the user. */
-    private static final Map<String, Set<String>> REFUSED = Map.of(
+    private static final Map<String, Set<String>> FORBIDDEN_BY_REASON = Map.of(
             "use the key of the same name, one level up",
                     names("user password sslmode sslrootcert sslcert sslkey sslpassword"),
             "use the key sslmode", names("ssl"),
@@ -44,8 +44,8 @@ public final class DriverProperties {
     private DriverProperties() {}
 
     /** Returns all known property names, allowed or forbidden. */
-    public static List<String> classified() {
-        return Stream.concat(Stream.of(PLUG_INS, PASSED), REFUSED.values().stream())
+    public static List<String> knownNames() {
+        return Stream.concat(Stream.of(PLUG_INS, ALLOWED), FORBIDDEN_BY_REASON.values().stream())
                 .flatMap(Set::stream)
                 .toList();
     }
@@ -55,20 +55,20 @@ public final class DriverProperties {
      *
      * @param configured the names of all configured properties
      */
-    static Optional<String> problem(String name, Set<String> configured) {
-        for (Map.Entry<String, Set<String>> refused : REFUSED.entrySet()) {
-            if (refused.getValue().stream().anyMatch(name::equalsIgnoreCase)) {
-                return Optional.of("cannot be set here: " + refused.getKey());
+    static Optional<String> validate(String name, Set<String> configured) {
+        for (Map.Entry<String, Set<String>> forbidden : FORBIDDEN_BY_REASON.entrySet()) {
+            if (forbidden.getValue().stream().anyMatch(name::equalsIgnoreCase)) {
+                return Optional.of("cannot be set here: " + forbidden.getKey());
             }
         }
-        if (PASSED.contains(name) || configured.stream().anyMatch(PLUG_INS::contains)) {
+        if (ALLOWED.contains(name) || configured.stream().anyMatch(PLUG_INS::contains)) {
             return Optional.empty();
         }
         return Optional.of("is not a property of the PostgreSQL JDBC driver"
-                + classified().stream()
+                + knownNames().stream()
                         .filter(name.replaceAll("[-_]", "")::equalsIgnoreCase)
                         .findFirst()
-                        .map(meant -> "; did you mean " + meant + "?")
+                        .map(suggestion -> "; did you mean " + suggestion + "?")
                         .orElse(""));
     }
 

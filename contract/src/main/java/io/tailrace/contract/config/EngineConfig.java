@@ -21,12 +21,12 @@ public record EngineConfig(
         Duration stopTimeout) {
 
     public EngineConfig {
-        Keys.POLL_INTERVAL.require(pollInterval);
-        Keys.MAX_BATCH_SIZE.require(maxBatchSize);
-        Keys.MAX_QUEUE_SIZE.require(maxQueueSize);
-        Keys.MAX_QUEUE_BYTES.require(maxQueueBytes);
-        Keys.HEARTBEAT_INTERVAL.require(heartbeatInterval);
-        Keys.ENGINE_STOP_TIMEOUT.require(stopTimeout);
+        ConfigKeys.POLL_INTERVAL.validate(pollInterval);
+        ConfigKeys.MAX_BATCH_SIZE.validate(maxBatchSize);
+        ConfigKeys.MAX_QUEUE_SIZE.validate(maxQueueSize);
+        ConfigKeys.MAX_QUEUE_BYTES.validate(maxQueueBytes);
+        ConfigKeys.HEARTBEAT_INTERVAL.validate(heartbeatInterval);
+        ConfigKeys.ENGINE_STOP_TIMEOUT.validate(stopTimeout);
         if (maxQueueSize <= maxBatchSize) {
             throw new IllegalArgumentException(
                     "max-queue-size (%d) must be more than max-batch-size (%d)".formatted(maxQueueSize, maxBatchSize));

@@ -51,14 +51,14 @@ public record ExecutorConfig(
         retryByName = Map.copyOf(retryByName);
         switchedOff = Map.copyOf(switchedOff);
         webhooks = Map.copyOf(webhooks);
-        Keys.WORKERS.require(workers);
-        Keys.HANDLER_TIMEOUT.require(handlerTimeout);
-        Keys.EXECUTOR_STOP_TIMEOUT.require(stopTimeout);
-        Keys.EXTERNAL_LEASE.require(externalLease);
-        webhooks.keySet().forEach(ExecutorConfig::requireName);
+        ConfigKeys.WORKERS.validate(workers);
+        ConfigKeys.HANDLER_TIMEOUT.validate(handlerTimeout);
+        ConfigKeys.EXECUTOR_STOP_TIMEOUT.validate(stopTimeout);
+        ConfigKeys.EXTERNAL_LEASE.validate(externalLease);
+        webhooks.keySet().forEach(ExecutorConfig::requireValidName);
     }
 
-    private static void requireName(String command) {
+    private static void requireValidName(String command) {
         RowName.command(command).match(name -> true, problem -> {
             throw new IllegalArgumentException("executor.webhooks.%s: %s".formatted(command, problem));
         });
@@ -129,20 +129,20 @@ public record ExecutorConfig(
 
     /** Returns a command's retry policy: by exact name, else by unversioned name, else the default. */
     public RetryPolicy policyOf(String commandName) {
-        return ofName(retryByName, commandName, retry);
+        return resolveOverride(retryByName, commandName, retry);
     }
 
     /** Whether a dead command stops its key. Overrides are resolved as in {@link #policyOf}. */
     public boolean haltsKey(String commandName) {
-        return ofName(onDeadLetter.byName(), commandName, onDeadLetter.common()) == OnDeadLetter.HALT_KEY;
+        return resolveOverride(onDeadLetter.byName(), commandName, onDeadLetter.common()) == OnDeadLetter.HALT_KEY;
     }
 
-    private static <T> T ofName(Map<String, T> byName, String commandName, T common) {
+    private static <T> T resolveOverride(Map<String, T> byName, String commandName, T defaultValue) {
         if (byName.isEmpty()) {
-            return common;
+            return defaultValue;
         }
-        T own = byName.get(commandName);
-        return own != null ? own : byName.getOrDefault(withoutVersion(commandName), common);
+        T exact = byName.get(commandName);
+        return exact != null ? exact : byName.getOrDefault(withoutVersion(commandName), defaultValue);
     }
 
     private static String withoutVersion(String commandName) {

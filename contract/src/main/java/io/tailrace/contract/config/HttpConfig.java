@@ -12,6 +12,6 @@ public record HttpConfig(boolean enabled, String host, int port) {
 
     public HttpConfig {
         Objects.requireNonNull(host, "host");
-        Keys.HTTP_PORT.require(port);
+        ConfigKeys.HTTP_PORT.validate(port);
     }
 }

@@ -27,8 +27,8 @@ public record RedactConfig(Map<String, List<String>> events, Map<String, List<St
     public static final RedactConfig NONE = new RedactConfig(Map.of(), Map.of(), Scrub.ON_DONE);
 
     public RedactConfig {
-        events = copied(events);
-        commands = copied(commands);
+        events = deepCopy(events);
+        commands = deepCopy(commands);
         Objects.requireNonNull(scrub, "scrub");
         Secrets.of(events, commands);
     }
@@ -43,9 +43,9 @@ public record RedactConfig(Map<String, List<String>> events, Map<String, List<St
         return scrub == Scrub.ON_DONE && !secrets().isEmpty();
     }
 
-    private static Map<String, List<String>> copied(Map<String, List<String>> paths) {
+    private static Map<String, List<String>> deepCopy(Map<String, List<String>> paths) {
         Map<String, List<String>> copy = new LinkedHashMap<>();
-        paths.forEach((pattern, of) -> copy.put(pattern, List.copyOf(of)));
+        paths.forEach((pattern, list) -> copy.put(pattern, List.copyOf(list)));
         return Map.copyOf(copy);
     }
 }

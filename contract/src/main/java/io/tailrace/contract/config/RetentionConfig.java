@@ -11,14 +11,14 @@ import java.time.Duration;
  */
 public record RetentionConfig(Duration done, Duration dead, Duration every) {
 
-    static final Duration DONE = Duration.ofDays(7);
-    static final Duration DEAD = Duration.ofDays(30);
-    static final Duration EVERY = Duration.ofHours(6);
+    static final Duration DEFAULT_DONE = Duration.ofDays(7);
+    static final Duration DEFAULT_DEAD = Duration.ofDays(30);
+    static final Duration DEFAULT_INTERVAL = Duration.ofHours(6);
 
     public RetentionConfig {
-        Keys.RETENTION_DONE.require(done);
-        Keys.RETENTION_DEAD.require(dead);
-        Keys.RETENTION_EVERY.require(every);
+        ConfigKeys.RETENTION_DONE.validate(done);
+        ConfigKeys.RETENTION_DEAD.validate(dead);
+        ConfigKeys.RETENTION_EVERY.validate(every);
     }
 
     /** Returns the retention of inbox rows, which a replayed dead letter must still find. Zero is unlimited. */
@@ -27,6 +27,6 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
     }
 
     public static RetentionConfig byDefault() {
-        return new RetentionConfig(DONE, DEAD, EVERY);
+        return new RetentionConfig(DEFAULT_DONE, DEFAULT_DEAD, DEFAULT_INTERVAL);
     }
 }

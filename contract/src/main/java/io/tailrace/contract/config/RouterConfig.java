@@ -41,8 +41,8 @@ public record RouterConfig(
         Objects.requireNonNull(guarantee, "guarantee");
         Objects.requireNonNull(stateDirectory, "stateDirectory");
         Objects.requireNonNull(instanceId, "instanceId");
-        Keys.COMMIT_INTERVAL.require(commitInterval);
-        Keys.THREADS.require(threads);
+        ConfigKeys.COMMIT_INTERVAL.validate(commitInterval);
+        ConfigKeys.THREADS.validate(threads);
     }
 
     /** Returns a copy with the given routes and default retry policy. */

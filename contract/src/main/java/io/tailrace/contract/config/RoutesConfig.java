@@ -88,8 +88,8 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
         }
 
         /** Returns a copy with the given dead letter behaviour. */
-        public Rule with(OnDeadLetter end) {
-            return new Rule(pattern, topic, legacyTopic, partitionKey, retry, end, audit);
+        public Rule with(OnDeadLetter behaviour) {
+            return new Rule(pattern, topic, legacyTopic, partitionKey, retry, behaviour, audit);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.RoutesConfig.Rule;
-import io.tailrace.contract.config.Section.Value;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
@@ -17,55 +17,61 @@ final class RoutesReader {
 
     /** @param subscriptions subscription names, whose internal topics no rule may use */
     static Value<RoutesConfig> read(
-            Section section, Value<Namespace> namespace, Value<RetryPolicy> common, List<String> subscriptions) {
-        List<Section> elements = section.list("rules");
-        List<Value<Rule>> rules =
-                elements.stream().map(each -> rule(each, section, common)).toList();
+            ConfigSection section,
+            Value<Namespace> namespace,
+            Value<RetryPolicy> defaultRetry,
+            List<String> subscriptions) {
+        List<ConfigSection> elements = section.list("rules");
+        List<Value<Rule>> rules = elements.stream()
+                .map(each -> readRule(each, section, defaultRetry))
+                .toList();
         if (namespace.orNull() != null) {
-            report(elements, rules, new Topics(namespace.get()), subscriptions);
+            validateRules(elements, rules, new Topics(namespace.get()), subscriptions);
         }
-        return section.make(() -> new RoutesConfig(
-                section.get(Keys.ROUTES_DEFAULT),
-                section.get(Keys.ROUTES_AUDIT),
-                section.get(Keys.ROUTES_ON_DEAD_LETTER),
+        return section.build(() -> new RoutesConfig(
+                section.get(ConfigKeys.ROUTES_DEFAULT),
+                section.get(ConfigKeys.ROUTES_AUDIT),
+                section.get(ConfigKeys.ROUTES_ON_DEAD_LETTER),
                 rules.stream().map(Value::get).toList()));
     }
 
-    private static Value<Rule> rule(Section element, Section routes, Value<RetryPolicy> common) {
-        OnDeadLetter onDeadLetter = routes.value(Keys.ROUTES_ON_DEAD_LETTER).orElse(OnDeadLetter.CONTINUE);
-        boolean audit = routes.value(Keys.ROUTES_AUDIT).orElse(true);
-        Value<RetryPolicy> policy = ConfigReader.retry(element.section("retry"), Keys.RULE_RETRY, common);
+    private static Value<Rule> readRule(ConfigSection element, ConfigSection routes, Value<RetryPolicy> defaultRetry) {
+        OnDeadLetter onDeadLetter =
+                routes.value(ConfigKeys.ROUTES_ON_DEAD_LETTER).orElse(OnDeadLetter.CONTINUE);
+        boolean audit = routes.value(ConfigKeys.ROUTES_AUDIT).orElse(true);
+        Value<RetryPolicy> policy =
+                ConfigReader.readRetry(element.section("retry"), ConfigKeys.RULE_RETRY, defaultRetry);
         boolean hasPolicy = element.has("retry");
-        return element.make(() -> new Rule(
-                element.get(Keys.RULE_PATTERN),
-                given(element.get(Keys.RULE_TOPIC, "")),
-                given(element.get(Keys.RULE_LEGACY_TOPIC)),
-                element.get(Keys.RULE_PARTITION_KEY),
+        return element.build(() -> new Rule(
+                element.get(ConfigKeys.RULE_PATTERN),
+                nonEmpty(element.get(ConfigKeys.RULE_TOPIC, "")),
+                nonEmpty(element.get(ConfigKeys.RULE_LEGACY_TOPIC)),
+                element.get(ConfigKeys.RULE_PARTITION_KEY),
                 hasPolicy ? Optional.of(policy.get()) : Optional.empty(),
-                element.get(Keys.RULE_ON_DEAD_LETTER, onDeadLetter),
-                element.get(Keys.RULE_AUDIT, audit)));
+                element.get(ConfigKeys.RULE_ON_DEAD_LETTER, onDeadLetter),
+                element.get(ConfigKeys.RULE_AUDIT, audit)));
     }
 
     /** Validates the rules that were parsed; the others have been reported already. */
-    private static void report(
-            List<Section> elements, List<Value<Rule>> rules, Topics topics, List<String> subscriptions) {
-        List<Section> places = new ArrayList<>();
-        List<Rule> readable = new ArrayList<>();
+    private static void validateRules(
+            List<ConfigSection> elements, List<Value<Rule>> rules, Topics topics, List<String> subscriptions) {
+        List<ConfigSection> ruleSections = new ArrayList<>();
+        List<Rule> parsed = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             if (rules.get(i).orNull() != null) {
-                places.add(elements.get(i));
-                readable.add(rules.get(i).get());
+                ruleSections.add(elements.get(i));
+                parsed.add(rules.get(i).get());
             }
         }
-        List<List<String>> problems = RouteProblems.of(readable, topics, subscriptions);
+        List<List<String>> problems = RouteValidator.validate(parsed, topics, subscriptions);
         for (int i = 0; i < problems.size(); i++) {
-            String pattern = readable.get(i).pattern();
-            Section place = places.get(i);
-            problems.get(i).forEach(problem -> place.report("rule '%s': %s".formatted(pattern, problem)));
+            String pattern = parsed.get(i).pattern();
+            ConfigSection ruleSection = ruleSections.get(i);
+            problems.get(i).forEach(problem -> ruleSection.report("rule '%s': %s".formatted(pattern, problem)));
         }
     }
 
-    private static Optional<String> given(String text) {
+    private static Optional<String> nonEmpty(String text) {
         return Optional.of(text).filter(each -> !each.isEmpty());
     }
 }

@@ -45,7 +45,7 @@ public record SourceConfig(
         Objects.requireNonNull(sslMode, "sslMode");
         Objects.requireNonNull(tables, "tables");
         properties = Map.copyOf(properties);
-        Keys.SOURCE_PORT.require(port);
+        ConfigKeys.SOURCE_PORT.validate(port);
         // The default name is exempt, because a database name may contain any character.
         if (!name.equals(database) && !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name '%s' must be 1 to %d characters of A-Z, a-z, 0-9, '_', '-' and '.'"
@@ -74,18 +74,18 @@ public record SourceConfig(
 
     /** Returns a copy with file-backed secrets reread, as the next login will use them. */
     public SourceConfig current() {
-        Map<String, Secret> now = new HashMap<>(properties);
-        now.replaceAll((property, value) -> Secret.of(value.current()));
+        Map<String, Secret> refreshed = new HashMap<>(properties);
+        refreshed.replaceAll((property, value) -> Secret.of(value.current()));
         return new SourceConfig(
                 name,
                 host,
                 port,
                 database,
-                now.getOrDefault("user", Secret.of(user)).reveal(),
+                refreshed.getOrDefault("user", Secret.of(user)).reveal(),
                 Secret.of(password.current()),
                 sslMode,
                 tables,
-                now);
+                refreshed);
     }
 
     /** Whether both sources refer to the same tables. Compares the settings only; host aliases are not detected. */

@@ -21,29 +21,30 @@ import java.util.stream.Collectors;
 public final class SubscribedTopics {
 
     /** Matches the value of a placeholder that is not known in advance. */
-    private static final String ANYTHING = "[a-zA-Z0-9._-]+";
+    private static final String ANY_NAME = "[a-zA-Z0-9._-]+";
 
-    private static final String REST = ".*";
+    private static final String WILDCARD_SUFFIX = ".*";
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(context|name|version)}");
 
     private final Topics topics;
     private final List<String> subscriptions;
-    private final Set<Way> ways = new LinkedHashSet<>();
-    private final Pattern any;
+    private final Set<RouteTopics> destinations = new LinkedHashSet<>();
+    private final Pattern topicPattern;
 
     /**
      * The destinations of one route, as regular expressions.
      *
-     * @param twin the second topic that receives the same events; empty if there is none
+     * @param mirror the second topic that receives the same events; empty if there is none
      */
-    private record Way(String topic, Optional<String> twin) {}
+    private record RouteTopics(String topic, Optional<String> mirror) {}
 
     private SubscribedTopics(List<String> events, RoutesConfig routes, Topics topics, List<String> subscriptions) {
         this.topics = topics;
         this.subscriptions = List.copyOf(subscriptions);
-        events.forEach(pattern -> add(pattern, routes));
-        this.any = Pattern.compile(ways.stream().map(Way::topic).collect(Collectors.joining("|")));
+        events.forEach(pattern -> addDestinations(pattern, routes));
+        this.topicPattern =
+                Pattern.compile(destinations.stream().map(RouteTopics::topic).collect(Collectors.joining("|")));
     }
 
     /**
@@ -58,56 +59,60 @@ public final class SubscribedTopics {
     }
 
     /** Whether the topic may contain events of the subscription. */
-    public boolean has(String topic) {
-        return !ways.isEmpty() && any.matcher(topic).matches() && !topics.isReserved(topic, subscriptions);
+    public boolean contains(String topic) {
+        return !destinations.isEmpty()
+                && topicPattern.matcher(topic).matches()
+                && !topics.isReserved(topic, subscriptions);
     }
 
     /** The topics whose names do not depend on the event. */
     public List<String> literalNames() {
-        return ways.stream()
-                .map(way -> way.topic().replaceAll("\\\\[QE]", ""))
-                .filter(name -> name.matches(ANYTHING) && has(name))
+        return destinations.stream()
+                .map(destination -> destination.topic().replaceAll("\\\\[QE]", ""))
+                .filter(name -> name.matches(ANY_NAME) && contains(name))
                 .distinct()
                 .toList();
     }
 
     /** Whether every subscribed event in the topic is also written to one of {@code others}, as during a migration. */
     public boolean isCopied(String topic, Collection<String> others) {
-        List<Way> there =
-                ways.stream().filter(way -> topic.matches(way.topic())).toList();
-        return !there.isEmpty()
-                && there.stream()
-                        .allMatch(way -> way.twin()
-                                .filter(twin -> others.stream().anyMatch(other -> other.matches(twin)))
+        List<RouteTopics> matching = destinations.stream()
+                .filter(destination -> topic.matches(destination.topic()))
+                .toList();
+        return !matching.isEmpty()
+                && matching.stream()
+                        .allMatch(destination -> destination
+                                .mirror()
+                                .filter(mirror -> others.stream().anyMatch(other -> other.matches(mirror)))
                                 .isPresent());
     }
 
-    private void add(String events, RoutesConfig routes) {
+    private void addDestinations(String events, RoutesConfig routes) {
         boolean byDefault = routes.byDefault() == RoutesConfig.Default.CONTEXT;
         if (byDefault) {
-            ways.add(new Way(byDefault(events), Optional.empty()));
+            destinations.add(new RouteTopics(defaultTopicRegex(events), Optional.empty()));
         }
         for (Rule rule : routes.rules()) {
-            Optional<String> common = common(events, rule.pattern());
+            Optional<String> common = intersect(events, rule.pattern());
             if (common.isEmpty()) {
                 continue;
             }
             Optional<String> topic = rule.topic()
-                    .map(template -> filled(template, common.get()))
-                    .or(() -> byDefault ? Optional.of(byDefault(common.get())) : Optional.empty());
-            Optional<String> legacy = rule.legacyTopic().map(template -> filled(template, common.get()));
-            topic.ifPresent(each -> ways.add(new Way(each, legacy)));
-            legacy.ifPresent(each -> ways.add(new Way(each, topic)));
+                    .map(template -> toRegex(template, common.get()))
+                    .or(() -> byDefault ? Optional.of(defaultTopicRegex(common.get())) : Optional.empty());
+            Optional<String> legacy = rule.legacyTopic().map(template -> toRegex(template, common.get()));
+            topic.ifPresent(each -> destinations.add(new RouteTopics(each, legacy)));
+            legacy.ifPresent(each -> destinations.add(new RouteTopics(each, topic)));
         }
     }
 
-    private String byDefault(String names) {
+    private String defaultTopicRegex(String eventPattern) {
         // The context is the only placeholder of the default route.
-        return filled(topics.defaultDestination("{context}"), names);
+        return toRegex(topics.defaultDestination("{context}"), eventPattern);
     }
 
     /** Returns the narrower of two patterns, or empty if no name matches both. */
-    private static Optional<String> common(String one, String other) {
+    private static Optional<String> intersect(String one, String other) {
         if (covers(one, other)) {
             return Optional.of(other);
         }
@@ -131,37 +136,41 @@ public final class SubscribedTopics {
         if (narrow.equals(RoutePattern.ALL)) {
             return false;
         }
-        if (wide.endsWith(REST)) {
+        if (wide.endsWith(WILDCARD_SUFFIX)) {
             return narrow.startsWith(wide.substring(0, wide.length() - 1));
         }
         // An unversioned name matches all its versions.
-        return !narrow.endsWith(REST)
+        return !narrow.endsWith(WILDCARD_SUFFIX)
                 && RowName.event(narrow)
                         .name()
                         .filter(name -> String.join(".", name.segments()).equals(wide))
                         .isPresent();
     }
 
-    private static String filled(String template, String names) {
-        Optional<RowName> only = new RoutePattern(names).onlyName();
-        String context = names.equals(RoutePattern.ALL) ? ANYTHING : Pattern.quote(names.split("\\.", 2)[0]);
-        String name = only.map(each -> Pattern.quote(String.join(".", each.segments())))
-                .orElse(ANYTHING);
-        String version = only.filter(each -> each.suffixVersion().isPresent())
+    private static String toRegex(String template, String eventPattern) {
+        Optional<RowName> exactName = new RoutePattern(eventPattern).exactName();
+        String context = eventPattern.equals(RoutePattern.ALL)
+                ? ANY_NAME
+                : Pattern.quote(eventPattern.split("\\.", 2)[0]);
+        String name = exactName
+                .map(each -> Pattern.quote(String.join(".", each.segments())))
+                .orElse(ANY_NAME);
+        String version = exactName
+                .filter(each -> each.suffixVersion().isPresent())
                 .map(each -> Integer.toString(each.suffixVersion().getAsInt()))
                 .orElse("[0-9]+");
         StringBuilder regex = new StringBuilder();
         int from = 0;
-        var found = PLACEHOLDER.matcher(template);
-        while (found.find()) {
-            regex.append(Pattern.quote(template.substring(from, found.start())));
+        var matcher = PLACEHOLDER.matcher(template);
+        while (matcher.find()) {
+            regex.append(Pattern.quote(template.substring(from, matcher.start())));
             regex.append(
-                    switch (found.group(1)) {
+                    switch (matcher.group(1)) {
                         case "context" -> context;
                         case "name" -> name;
                         default -> version;
                     });
-            from = found.end();
+            from = matcher.end();
         }
         return regex.append(Pattern.quote(template.substring(from))).toString();
     }

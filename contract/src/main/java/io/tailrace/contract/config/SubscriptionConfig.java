@@ -44,7 +44,7 @@ public record SubscriptionConfig(
         Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         Objects.requireNonNull(missing, "missing");
         events = List.copyOf(events);
-        Keys.SUBSCRIPTION_WORKERS.require(workers);
+        ConfigKeys.SUBSCRIPTION_WORKERS.validate(workers);
         if (!Topics.isSubscriptionName(name)) {
             throw new IllegalArgumentException(
                     ("invalid subscription name '%s': use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, "
@@ -55,12 +55,12 @@ public record SubscriptionConfig(
             throw new IllegalArgumentException(
                     "subscription '%s' must list at least one event pattern".formatted(name));
         }
-        Set<String> before = new HashSet<>();
+        Set<String> seen = new HashSet<>();
         for (String pattern : events) {
-            new RoutePattern(pattern).problem().ifPresent(problem -> {
+            new RoutePattern(pattern).validate().ifPresent(problem -> {
                 throw new IllegalArgumentException("events '%s': %s".formatted(pattern, problem));
             });
-            if (!before.add(pattern)) {
+            if (!seen.add(pattern)) {
                 throw new IllegalArgumentException("event pattern '%s' is listed twice; remove one".formatted(pattern));
             }
         }
@@ -88,6 +88,6 @@ public record SubscriptionConfig(
 
     /** Whether one of the subscription's patterns matches the event. */
     public boolean takes(RowName event, int version) {
-        return RoutePattern.taking(event, version).stream().anyMatch(events::contains);
+        return RoutePattern.matching(event, version).stream().anyMatch(events::contains);
     }
 }

@@ -47,12 +47,12 @@ public record TailraceConfig(
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
-        Map<String, SourceConfig> places = new LinkedHashMap<>();
+        Map<String, SourceConfig> sourcesByPath = new LinkedHashMap<>();
         for (SourceConfig source : sources) {
-            places.put("sources[%d]".formatted(places.size()), source);
+            sourcesByPath.put("sources[%d]".formatted(sourcesByPath.size()), source);
         }
-        SourceConflicts.of(places).forEach((place, problem) -> {
-            throw new IllegalArgumentException(place + " " + problem);
+        SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
+            throw new IllegalArgumentException(path + " " + problem);
         });
     }
 
@@ -97,35 +97,35 @@ public record TailraceConfig(
 
     /** Returns a copy with the given outbox settings. */
     public TailraceConfig with(OutboxConfig events) {
-        return replacing(events);
+        return withSection(events);
     }
 
     /** Returns a copy with the given redaction settings. */
     public TailraceConfig with(RedactConfig secrets) {
-        return replacing(secrets);
+        return withSection(secrets);
     }
 
     /** Returns a copy with the given retention settings. */
-    public TailraceConfig with(RetentionConfig times) {
-        return replacing(times);
+    public TailraceConfig with(RetentionConfig changed) {
+        return withSection(changed);
     }
 
     /** Returns a copy with the given router settings. */
     public TailraceConfig with(RouterConfig changed) {
-        return replacing(changed);
+        return withSection(changed);
     }
 
     /** Returns a copy with the given Kafka settings. */
     public TailraceConfig with(KafkaConfig changed) {
-        return replacing(changed);
+        return withSection(changed);
     }
 
     /** Returns a copy with the given executor settings. */
     public TailraceConfig with(ExecutorConfig changed) {
-        return replacing(changed);
+        return withSection(changed);
     }
 
-    private TailraceConfig replacing(Record section) {
+    private TailraceConfig withSection(Record section) {
         Objects.requireNonNull(section, "section");
         return new TailraceConfig(
                 namespace,
@@ -143,9 +143,20 @@ public record TailraceConfig(
     }
 
     /** Returns a copy with the given subscriptions. */
-    public TailraceConfig subscribing(List<SubscriptionConfig> to) {
+    public TailraceConfig subscribing(List<SubscriptionConfig> newSubscriptions) {
         return new TailraceConfig(
-                namespace, sources, kafka, topics, outbox, engine, router, executor, to, redact, retention, http);
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                newSubscriptions,
+                redact,
+                retention,
+                http);
     }
 
     public List<String> subscriptionNames() {
@@ -158,10 +169,10 @@ public record TailraceConfig(
     }
 
     /** Returns a copy with the given sources. */
-    public TailraceConfig of(List<SourceConfig> some) {
+    public TailraceConfig of(List<SourceConfig> newSources) {
         return new TailraceConfig(
                 namespace,
-                some,
+                newSources,
                 kafka,
                 topics,
                 outbox,

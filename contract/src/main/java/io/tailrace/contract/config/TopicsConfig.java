@@ -26,14 +26,14 @@ public record TopicsConfig(
     public static final int OVERHEAD_BYTES = 64 * 1024;
 
     /** Allowance for Kafka's framing around the largest record in a request. */
-    private static final int FORMAT_BYTES = 1024;
+    private static final int FRAMING_BYTES = 1024;
 
     public TopicsConfig {
-        Keys.PARTITIONS.require(partitions);
-        Keys.REPLICATION.require(replication);
-        Keys.MIN_INSYNC_REPLICAS.require(minInsyncReplicas);
-        Keys.MAX_MESSAGE_BYTES.require((long) maxMessageBytes);
-        Keys.RAW_RETENTION.require(rawRetention);
+        ConfigKeys.PARTITIONS.validate(partitions);
+        ConfigKeys.REPLICATION.validate(replication);
+        ConfigKeys.MIN_INSYNC_REPLICAS.validate(minInsyncReplicas);
+        ConfigKeys.MAX_MESSAGE_BYTES.validate((long) maxMessageBytes);
+        ConfigKeys.RAW_RETENTION.validate(rawRetention);
         if (minInsyncReplicas > replication) {
             throw new IllegalArgumentException("min-insync-replicas (%d) must not be more than replication (%d)"
                     .formatted(minInsyncReplicas, replication));
@@ -47,6 +47,6 @@ public record TopicsConfig(
 
     /** Returns the producer request limit that admits a record of {@link #maxCarriedBytes()}. */
     public int maxRequestBytes() {
-        return maxCarriedBytes() + FORMAT_BYTES;
+        return maxCarriedBytes() + FRAMING_BYTES;
     }
 }

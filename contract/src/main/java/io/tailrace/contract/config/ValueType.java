@@ -1,6 +1,6 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.config.ValueType.Unreadable;
+import io.tailrace.contract.config.ValueType.InvalidValueException;
 import io.tailrace.contract.route.PartitionKey;
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,26 +14,27 @@ import java.util.regex.Pattern;
 /**
  * Parses, formats and range-checks one type of configuration value, such as a duration or size.
  *
- * @param form the type's name in messages and on the reference page
- * @param reading throws {@link Unreadable} for invalid input, without quoting it
- * @param writing formats defaults and range limits
+ * @param displayName the type's name in messages and on the reference page
+ * @param parser throws {@link InvalidValueException} for invalid input, without quoting it
+ * @param formatter formats defaults and range limits
  * @param range such as {@code 1 to 1000}; empty if all values are allowed
  */
 record ValueType<T extends Comparable<? super T>>(
-        String form, Reading<T> reading, Function<T, String> writing, String range, Predicate<T> allows) {
+        String displayName, Parser<T> parser, Function<T, String> formatter, String range, Predicate<T> validator) {
 
     static final ValueType<String> TEXT = new ValueType<>("text", text -> text, text -> text);
 
     /** A text that may also be written as a list. */
     static final ValueType<String> COMMA_SEPARATED = new ValueType<>("text", text -> text, text -> text);
 
-    static final ValueType<Integer> NUMBER = new ValueType<>("whole number", ValueType::number, String::valueOf);
+    static final ValueType<Integer> NUMBER = new ValueType<>("whole number", ValueType::parseNumber, String::valueOf);
 
     static final ValueType<Long> SIZE = new ValueType<>("size", ValueType::size, ValueType::size);
 
     static final ValueType<Duration> DURATION = new ValueType<>("duration", ValueType::duration, ValueType::duration);
 
-    static final ValueType<Boolean> SWITCH = new ValueType<>("true or false", ValueType::isTrue, String::valueOf);
+    static final ValueType<Boolean> BOOLEAN =
+            new ValueType<>("true or false", ValueType::parseBoolean, String::valueOf);
 
     static final ValueType<String> PATHS = new ValueType<>("list of paths", text -> text, text -> text);
 
@@ -41,72 +42,73 @@ record ValueType<T extends Comparable<? super T>>(
 
     static final ValueType<PartitionKey> PARTITION_KEY = new ValueType<>(
             "ordering-key, row-id, tenant-id, user-id, correlation-id or header:name",
-            ValueType::partitionKey,
+            ValueType::parsePartitionKey,
             PartitionKey::text);
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,15})\\s*([A-Za-z]*)");
 
     private static final List<String> SIZE_UNITS = List.of("GiB", "MiB", "KiB");
 
-    ValueType(String form, Reading<T> reading, Function<T, String> writing) {
-        this(form, reading, writing, "", value -> true);
+    ValueType(String displayName, Parser<T> parser, Function<T, String> formatter) {
+        this(displayName, parser, formatter, "", value -> true);
     }
 
-    ValueType<T> between(T least, T most) {
-        Predicate<T> within = value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0;
-        return new ValueType<>(form, reading, writing, writing.apply(least) + " to " + writing.apply(most), within);
+    ValueType<T> between(T min, T max) {
+        Predicate<T> within = value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0;
+        return new ValueType<>(
+                displayName, parser, formatter, formatter.apply(min) + " to " + formatter.apply(max), within);
     }
 
     /** Accepts the constants of an enum, written in lower case with hyphens. */
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> choices) {
         E[] all = choices.getEnumConstants();
-        List<String> words = Arrays.stream(all).map(ValueType::word).toList();
-        return new ValueType<>(String.join(" or ", words), text -> all[indexIn(words, text)], ValueType::word);
+        List<String> names = Arrays.stream(all).map(ValueType::toConfigName).toList();
+        return new ValueType<>(String.join(" or ", names), text -> all[indexIn(names, text)], ValueType::toConfigName);
     }
 
-    static ValueType<String> oneOf(List<String> words) {
-        return new ValueType<>(String.join(", ", words), text -> words.get(indexIn(words, text)), text -> text);
+    static ValueType<String> oneOf(List<String> names) {
+        return new ValueType<>(String.join(", ", names), text -> names.get(indexIn(names, text)), text -> text);
     }
 
-    private static int indexIn(List<String> words, String text) throws Unreadable {
-        if (!words.contains(text)) {
-            throw new Unreadable("must be one of " + words);
+    private static int indexIn(List<String> names, String text) throws InvalidValueException {
+        if (!names.contains(text)) {
+            throw new InvalidValueException("must be one of " + names);
         }
-        return words.indexOf(text);
+        return names.indexOf(text);
     }
 
-    private static String word(Enum<?> choice) {
+    private static String toConfigName(Enum<?> choice) {
         return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    private static Integer number(String text) throws Unreadable {
+    private static Integer parseNumber(String text) throws InvalidValueException {
         try {
             return Integer.valueOf(text);
-        } catch (NumberFormatException notANumber) {
-            throw new Unreadable("must be a whole number");
+        } catch (NumberFormatException e) {
+            throw new InvalidValueException("must be a whole number");
         }
     }
 
-    private static Boolean isTrue(String text) throws Unreadable {
+    private static Boolean parseBoolean(String text) throws InvalidValueException {
         return switch (text) {
             case "true", "True", "TRUE" -> true;
             case "false", "False", "FALSE" -> false;
-            default -> throw new Unreadable("must be true or false");
+            default -> throw new InvalidValueException("must be true or false");
         };
     }
 
-    private static PartitionKey partitionKey(String text) throws Unreadable {
+    private static PartitionKey parsePartitionKey(String text) throws InvalidValueException {
         try {
             return PartitionKey.parse(text);
-        } catch (IllegalArgumentException none) {
-            throw new Unreadable(String.valueOf(none.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new InvalidValueException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static Duration duration(String text) throws Unreadable {
+    private static Duration duration(String text) throws InvalidValueException {
         Matcher parts = NUMBER_AND_UNIT.matcher(text);
         if (!parts.matches()) {
-            throw new Unreadable("must be a number with a unit: 250ms, 10s, 5m, 2h or 14d");
+            throw new InvalidValueException("must be a number with a unit: 250ms, 10s, 5m, 2h or 14d");
         }
         long amount = Long.parseLong(parts.group(1));
         try {
@@ -116,11 +118,11 @@ record ValueType<T extends Comparable<? super T>>(
                 case "m" -> Duration.ofMinutes(amount);
                 case "h" -> Duration.ofHours(amount);
                 case "d" -> Duration.ofDays(amount);
-                case "" -> throw new Unreadable("needs a unit: ms, s, m, h or d");
-                default -> throw new Unreadable("has a unit that is not ms, s, m, h or d");
+                case "" -> throw new InvalidValueException("needs a unit: ms, s, m, h or d");
+                default -> throw new InvalidValueException("has a unit that is not ms, s, m, h or d");
             };
-        } catch (ArithmeticException tooLong) {
-            throw new Unreadable("is too long");
+        } catch (ArithmeticException e) {
+            throw new InvalidValueException("is too long");
         }
     }
 
@@ -140,10 +142,10 @@ record ValueType<T extends Comparable<? super T>>(
         return minutes % (24 * 60) == 0 ? minutes / (24 * 60) + "d" : minutes / 60 + "h";
     }
 
-    private static Long size(String text) throws Unreadable {
+    private static Long size(String text) throws InvalidValueException {
         Matcher parts = NUMBER_AND_UNIT.matcher(text);
         if (!parts.matches()) {
-            throw new Unreadable("must be a size: 512 (bytes), 64KiB, 1MiB or 2GiB");
+            throw new InvalidValueException("must be a size: 512 (bytes), 64KiB, 1MiB or 2GiB");
         }
         long amount = Long.parseLong(parts.group(1));
         int shift = switch (parts.group(2)) {
@@ -151,10 +153,10 @@ record ValueType<T extends Comparable<? super T>>(
             case "KiB" -> 10;
             case "MiB" -> 20;
             case "GiB" -> 30;
-            default -> throw new Unreadable("has a unit that is not KiB, MiB or GiB");
+            default -> throw new InvalidValueException("has a unit that is not KiB, MiB or GiB");
         };
         if (amount > Long.MAX_VALUE >> shift) {
-            throw new Unreadable("is too large");
+            throw new InvalidValueException("is too large");
         }
         return amount << shift;
     }
@@ -169,15 +171,15 @@ record ValueType<T extends Comparable<? super T>>(
         return bytes.toString();
     }
 
-    interface Reading<T> {
-        T read(String text) throws Unreadable;
+    interface Parser<T> {
+        T parse(String text) throws InvalidValueException;
     }
 
     /** Thrown for an invalid configuration value. The message is printed after the key, as in "must be a list". */
-    static final class Unreadable extends Exception {
+    static final class InvalidValueException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        Unreadable(String problem) {
+        InvalidValueException(String problem) {
             super(problem, null, false, false);
         }
 

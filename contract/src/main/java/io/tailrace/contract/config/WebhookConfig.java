@@ -12,7 +12,7 @@ import java.util.Objects;
  * @param url an http or https URL; secret because it may contain a token
  * @param timeout time limit from sending the request to receiving the response status
  * @param connectTimeout time limit for connecting
- * @param retryAfter the delay if the receiver is unavailable and sends no {@code Retry-After}
+ * @param retryAfter the delay if the receiver is unavailable and sends no {@code RetryKeys-After}
  * @param allowPrivate whether the receiver may have a non-public address
  * @param headers sent with each request
  */
@@ -27,10 +27,10 @@ public record WebhookConfig(
     public WebhookConfig {
         Objects.requireNonNull(url, "url");
         headers = Map.copyOf(headers);
-        Keys.WEBHOOK_TIMEOUT.require(timeout);
-        Keys.WEBHOOK_CONNECT_TIMEOUT.require(connectTimeout);
-        Keys.WEBHOOK_RETRY_AFTER.require(retryAfter);
-        parsed(url);
+        ConfigKeys.WEBHOOK_TIMEOUT.validate(timeout);
+        ConfigKeys.WEBHOOK_CONNECT_TIMEOUT.validate(connectTimeout);
+        ConfigKeys.WEBHOOK_RETRY_AFTER.validate(retryAfter);
+        parseUrl(url);
     }
 
     /** Creates a webhook with default settings. */
@@ -39,16 +39,16 @@ public record WebhookConfig(
     }
 
     public URI uri() {
-        return parsed(url);
+        return parseUrl(url);
     }
 
     /** Error messages must not quote the URL, which may contain a token. */
-    private static URI parsed(Secret url) {
+    private static URI parseUrl(Secret url) {
         URI uri;
         try {
             uri = new URI(url.reveal());
-        } catch (URISyntaxException none) {
-            throw new IllegalArgumentException("url is not a URL: " + none.getReason());
+        } catch (URISyntaxException e) {
+            throw new IllegalArgumentException("url is not a URL: " + e.getReason());
         }
         boolean isHttp = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
         if (isHttp && uri.getHost() == null && uri.getRawAuthority() != null) {

@@ -2,7 +2,7 @@
  * The configuration records and their parser. Each record validates its values, so a part never starts with invalid
  * settings.
  *
- * <p>{@link Keys} declares the type, range and default of every key. {@link ConfigReader} reads a parsed file and
+ * <p>{@link ConfigKeys} declares the type, range and default of every key. {@link ConfigReader} reads a parsed file and
  * reports all problems together. {@link ConfigReference} generates the reference page from the same declarations.
  */
 @NullMarked

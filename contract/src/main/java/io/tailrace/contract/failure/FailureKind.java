@@ -3,7 +3,7 @@ package io.tailrace.contract.failure;
 /** Classifies a failure to decide whether a part waits, alerts an operator or fails the row. */
 public enum FailureKind {
     /** A transient outage. The part waits and logs once; no attempt is used. */
-    PASSING,
+    TRANSIENT,
     /** A conflict with another transaction. The work can be repeated immediately; no attempt is used. */
     CONFLICT,
     /** The statement or transaction exceeded its time limit. */

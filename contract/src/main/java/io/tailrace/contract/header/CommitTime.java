@@ -15,63 +15,68 @@ import java.util.concurrent.TimeUnit;
  */
 public final class CommitTime {
 
-    private static final String SHAPE = "0000-00-00T00:00:00.000000000";
+    private static final String TEMPLATE = "0000-00-00T00:00:00.000000000";
 
-    private static final int POINT = SHAPE.indexOf('.');
+    private static final int DECIMAL_POINT_INDEX = TEMPLATE.indexOf('.');
 
     private CommitTime() {}
 
     /** Returns the commit time in epoch milliseconds; empty if the header is absent, invalid or out of range. */
     public static OptionalLong of(Headers headers) {
         Optional<String> text = headers.text(HeaderName.CE_TIME);
-        return text.isPresent() ? millis(text.get()) : OptionalLong.empty();
+        return text.isPresent() ? parseMillis(text.get()) : OptionalLong.empty();
     }
 
     /** Returns epoch milliseconds, or empty if the text is not a valid instant. */
-    static OptionalLong millis(String text) {
+    static OptionalLong parseMillis(String text) {
         try {
             return OptionalLong.of(
-                    isPlain(text) ? plain(text) : Instant.parse(text).toEpochMilli());
-        } catch (DateTimeException | ArithmeticException notATime) {
+                    isEngineFormat(text)
+                            ? parseEngineFormat(text)
+                            : Instant.parse(text).toEpochMilli());
+        } catch (DateTimeException | ArithmeticException e) {
             return OptionalLong.empty();
         }
     }
 
-    private static boolean isPlain(String text) {
+    private static boolean isEngineFormat(String text) {
         int last = text.length() - 1;
-        if (last < POINT || last == POINT + 1 || last > SHAPE.length() || text.charAt(last) != 'Z') {
+        if (last < DECIMAL_POINT_INDEX
+                || last == DECIMAL_POINT_INDEX + 1
+                || last > TEMPLATE.length()
+                || text.charAt(last) != 'Z') {
             return false;
         }
         for (int i = 0; i < last; i++) {
-            boolean fits = SHAPE.charAt(i) == '0' ? isDigit(text.charAt(i)) : SHAPE.charAt(i) == text.charAt(i);
+            boolean fits = TEMPLATE.charAt(i) == '0' ? isDigit(text.charAt(i)) : TEMPLATE.charAt(i) == text.charAt(i);
             if (!fits) {
                 return false;
             }
         }
         // Leap seconds and 24:00 are left to Instant.parse.
-        return number(text, 11, 13) < 24 && number(text, 14, 16) < 60 && number(text, 17, 19) < 60;
+        return parseInt(text, 11, 13) < 24 && parseInt(text, 14, 16) < 60 && parseInt(text, 17, 19) < 60;
     }
 
-    private static long plain(String text) {
-        LocalDate day = LocalDate.of(number(text, 0, 4), number(text, 5, 7), number(text, 8, 10));
+    private static long parseEngineFormat(String text) {
+        LocalDate day = LocalDate.of(parseInt(text, 0, 4), parseInt(text, 5, 7), parseInt(text, 8, 10));
         long seconds = TimeUnit.DAYS.toSeconds(day.toEpochDay())
-                + number(text, 11, 13) * 3_600L
-                + number(text, 14, 16) * 60L
-                + number(text, 17, 19);
-        return seconds * 1_000 + fraction(text);
+                + parseInt(text, 11, 13) * 3_600L
+                + parseInt(text, 14, 16) * 60L
+                + parseInt(text, 17, 19);
+        return seconds * 1_000 + fractionMillis(text);
     }
 
     /** Returns the first three fractional digits, padded with zeros. */
-    private static int fraction(String text) {
+    private static int fractionMillis(String text) {
         int millis = 0;
-        for (int i = POINT + 1; i <= POINT + 3; i++) {
+        for (int i = DECIMAL_POINT_INDEX + 1; i <= DECIMAL_POINT_INDEX + 3; i++) {
             int digit = i < text.length() - 1 ? text.charAt(i) - '0' : 0;
             millis = millis * 10 + digit;
         }
         return millis;
     }
 
-    private static int number(String text, int from, int to) {
+    private static int parseInt(String text, int from, int to) {
         return Integer.parseInt(text, from, to, 10);
     }
 

@@ -1,10 +1,10 @@
 package io.tailrace.contract.header;
 
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.RecordKind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class Headers {
     public record Entry(String key, @Nullable Bytes value) {}
 
     /** Avoids resizing for a raw record with an origin and a few custom headers. */
-    private static final int USUAL = 24;
+    private static final int INITIAL_CAPACITY = 24;
 
     private static final Headers EMPTY = new Headers(List.of());
 
@@ -46,7 +46,7 @@ public final class Headers {
 
     /** Returns a builder, which avoids a copy for each added header. */
     public static Builder builder() {
-        return new Builder(new ArrayList<>(USUAL), false);
+        return new Builder(new ArrayList<>(INITIAL_CAPACITY), false);
     }
 
     public Builder toBuilder() {
@@ -74,28 +74,28 @@ public final class Headers {
     }
 
     /** Returns the value as a long; empty if it is absent or invalid. */
-    public OptionalLong number(HeaderName name) {
+    public OptionalLong longValue(HeaderName name) {
         Optional<String> text = text(name);
         if (text.isEmpty()) {
             return OptionalLong.empty();
         }
         try {
             return OptionalLong.of(Long.parseLong(text.get()));
-        } catch (NumberFormatException notANumber) {
+        } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }
     }
 
     /** Returns the value as an int; empty if it is absent, invalid or out of range. */
-    public OptionalInt smallNumber(HeaderName name) {
-        OptionalLong number = number(name);
+    public OptionalInt intValue(HeaderName name) {
+        OptionalLong number = longValue(name);
         return number.isPresent() && number.getAsLong() == (int) number.getAsLong()
                 ? OptionalInt.of((int) number.getAsLong())
                 : OptionalInt.empty();
     }
 
-    public Optional<Kind> kind() {
-        return text(HeaderName.KIND).flatMap(Kind::of);
+    public Optional<RecordKind> kind() {
+        return text(HeaderName.KIND).flatMap(RecordKind::of);
     }
 
     public Optional<Reason> reason() {
@@ -123,12 +123,12 @@ public final class Headers {
     }
 
     public Headers without(HeaderName name) {
-        return keep(entry -> !entry.key().equals(name.key()));
+        return filter(entry -> !entry.key().equals(name.key()));
     }
 
     /** Returns a copy without the internal headers that consumers of a destination must not receive. */
     public Headers forDestination() {
-        return keep(entry -> !HeaderName.isDeliveryKey(entry.key())
+        return filter(entry -> !HeaderName.isDeliveryKey(entry.key())
                 || HeaderName.of(entry.key())
                         .filter(HeaderName::keptAtDestination)
                         .isPresent());
@@ -136,18 +136,18 @@ public final class Headers {
 
     /** Returns a copy with only business and custom headers, for a new delivery of the row. */
     public Headers withoutDelivery() {
-        return keep(entry -> !HeaderName.isDeliveryKey(entry.key()));
+        return filter(entry -> !HeaderName.isDeliveryKey(entry.key()));
     }
 
     /** Returns a copy without delivery headers other than the given ones. */
-    public Headers keepingOfDelivery(Set<HeaderName> kept) {
-        return keep(entry -> !HeaderName.isDeliveryKey(entry.key())
+    public Headers withoutDeliveryExcept(Set<HeaderName> kept) {
+        return filter(entry -> !HeaderName.isDeliveryKey(entry.key())
                 || HeaderName.of(entry.key()).filter(kept::contains).isPresent());
     }
 
     /** Returns a copy with only the headers listed in {@link HeaderName}. */
-    public Headers known() {
-        return keep(entry -> HeaderName.of(entry.key()).isPresent());
+    public Headers onlyKnown() {
+        return filter(entry -> HeaderName.of(entry.key()).isPresent());
     }
 
     /** Returns the total size of all names and values, as the size limits count it. */
@@ -171,14 +171,14 @@ public final class Headers {
         return bytes;
     }
 
-    private Headers keep(Predicate<Entry> kept) {
-        List<Entry> left = new ArrayList<>(Math.max(USUAL, entries.size()));
+    private Headers filter(Predicate<Entry> kept) {
+        List<Entry> retained = new ArrayList<>(Math.max(INITIAL_CAPACITY, entries.size()));
         for (Entry entry : entries) {
             if (kept.test(entry)) {
-                left.add(entry);
+                retained.add(entry);
             }
         }
-        return new Headers(left);
+        return new Headers(retained);
     }
 
     @Override
@@ -212,7 +212,7 @@ public final class Headers {
         /** Sets the header, replacing any previous values. */
         public Builder put(HeaderName name, String value) {
             remove(name);
-            own().add(new Entry(name.key(), Bytes.utf8(value)));
+            mutableEntries().add(new Entry(name.key(), Bytes.utf8(value)));
             return this;
         }
 
@@ -228,14 +228,14 @@ public final class Headers {
 
         /** Appends a custom header, keeping previous values. */
         public Builder add(String key, @Nullable Bytes value) {
-            own().add(new Entry(key, value));
+            mutableEntries().add(new Entry(key, value));
             return this;
         }
 
         public Builder remove(HeaderName name) {
             for (int i = entries.size() - 1; i >= 0; i--) {
                 if (entries.get(i).key().equals(name.key())) {
-                    own().remove(i);
+                    mutableEntries().remove(i);
                 }
             }
             return this;
@@ -246,9 +246,9 @@ public final class Headers {
             return new Headers(entries);
         }
 
-        private List<Entry> own() {
+        private List<Entry> mutableEntries() {
             if (isShared) {
-                List<Entry> copy = new ArrayList<>(Math.max(USUAL, entries.size() + 2));
+                List<Entry> copy = new ArrayList<>(Math.max(INITIAL_CAPACITY, entries.size() + 2));
                 copy.addAll(entries);
                 entries = copy;
                 isShared = false;

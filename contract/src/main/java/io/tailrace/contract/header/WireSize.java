@@ -20,11 +20,12 @@ public final class WireSize {
 
     /** @param valueBytes the length of the value; negative if the value is null */
     public static int of(@Nullable Bytes key, int valueBytes, Headers headers) {
-        long size = BATCH_OVERHEAD + RECORD_OVERHEAD + field(key == null ? -1 : key.length()) + field(valueBytes);
-        size += varint(headers.entries().size());
+        long size =
+                BATCH_OVERHEAD + RECORD_OVERHEAD + fieldSize(key == null ? -1 : key.length()) + fieldSize(valueBytes);
+        size += varintSize(headers.entries().size());
         for (Headers.Entry entry : headers.entries()) {
             Bytes value = entry.value();
-            size += field(utf8Length(entry.key())) + field(value == null ? -1 : value.length());
+            size += fieldSize(utf8Length(entry.key())) + fieldSize(value == null ? -1 : value.length());
         }
         return (int) Math.min(size, Integer.MAX_VALUE);
     }
@@ -39,12 +40,12 @@ public final class WireSize {
         return text.length();
     }
 
-    private static long field(int length) {
-        return length < 0 ? 1 : (long) varint(length) + length;
+    private static long fieldSize(int length) {
+        return length < 0 ? 1 : (long) varintSize(length) + length;
     }
 
     /** Returns the size of a zig-zag varint in bytes. */
-    private static int varint(int value) {
+    private static int varintSize(int value) {
         int zigzag = (value << 1) ^ (value >> 31);
         return 1 + (31 - Integer.numberOfLeadingZeros(zigzag | 1)) / 7;
     }

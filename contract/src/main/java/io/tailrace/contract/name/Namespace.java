@@ -18,14 +18,14 @@ public record Namespace(String value) {
     /** Keeps {@code <ns>.<subscription>.redelivery} well below Kafka's limit of 249 characters. */
     public static final int MAX_LENGTH = 40;
 
-    private static final Pattern FORM = Pattern.compile("[a-z][a-z0-9_-]*");
+    private static final Pattern VALID_NAME = Pattern.compile("[a-z][a-z0-9_-]*");
 
     /** PostgreSQL: NAMEDATALEN - 1. */
-    private static final int MAX_IDENTIFIER = 63;
+    private static final int MAX_IDENTIFIER_LENGTH = 63;
 
     public Namespace {
         Objects.requireNonNull(value, "namespace");
-        if (value.length() > MAX_LENGTH || !FORM.matcher(value).matches()) {
+        if (value.length() > MAX_LENGTH || !VALID_NAME.matcher(value).matches()) {
             throw new IllegalArgumentException(
                     "namespace '%s' must be 1 to %d characters of a-z, 0-9, '_' and '-', beginning with a letter"
                             .formatted(value, MAX_LENGTH));
@@ -71,20 +71,20 @@ public record Namespace(String value) {
     }
 
     /** Returns the {@code transactional.id} for replaying a channel's dead letters; a second replay fences the first. */
-    public String replayTransactionalId(String x) {
-        return value + ".replay." + x;
+    public String replayTransactionalId(String channel) {
+        return value + ".replay." + channel;
     }
 
     private String identifier(String source) {
-        String wanted = "tailrace_" + value + "_" + source;
-        String legal = wanted.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_]", "_");
-        if (legal.equals(wanted) && legal.length() <= MAX_IDENTIFIER) {
-            return legal;
+        String raw = "tailrace_" + value + "_" + source;
+        String sanitized = raw.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_]", "_");
+        if (sanitized.equals(raw) && sanitized.length() <= MAX_IDENTIFIER_LENGTH) {
+            return sanitized;
         }
         CRC32 crc = new CRC32();
-        crc.update(wanted.getBytes(StandardCharsets.UTF_8));
+        crc.update(raw.getBytes(StandardCharsets.UTF_8));
         String suffix = "_%08x".formatted(crc.getValue());
-        return legal.substring(0, Math.min(legal.length(), MAX_IDENTIFIER - suffix.length())) + suffix;
+        return sanitized.substring(0, Math.min(sanitized.length(), MAX_IDENTIFIER_LENGTH - suffix.length())) + suffix;
     }
 
     @Override

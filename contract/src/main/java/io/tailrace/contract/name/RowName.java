@@ -36,12 +36,12 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
 
     /** Parses an event name, which needs at least two segments before any version suffix. */
     public static Verdict event(String text) {
-        return judge(text, 2);
+        return parse(text, 2);
     }
 
     /** Parses a command name, which may have a single segment. */
     public static Verdict command(String text) {
-        return judge(text, 1);
+        return parse(text, 1);
     }
 
     /** Returns the first segment, which selects the topic of the default route. */
@@ -52,18 +52,18 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
     /**
      * Resolves a row's version: the explicit version, else the name's suffix, else 1.
      *
-     * @param stated the row's {@code event_version}; empty if null
+     * @param explicit the row's {@code event_version}; empty if null
      * @return the version; empty if the explicit version differs from the suffix or is below 1
      */
-    public OptionalInt version(OptionalInt stated) {
-        if (stated.isEmpty()) {
+    public OptionalInt version(OptionalInt explicit) {
+        if (explicit.isEmpty()) {
             return OptionalInt.of(suffixVersion.orElse(1));
         }
-        boolean contradicts = suffixVersion.isPresent() && suffixVersion.getAsInt() != stated.getAsInt();
-        return contradicts || stated.getAsInt() < 1 ? OptionalInt.empty() : stated;
+        boolean contradicts = suffixVersion.isPresent() && suffixVersion.getAsInt() != explicit.getAsInt();
+        return contradicts || explicit.getAsInt() < 1 ? OptionalInt.empty() : explicit;
     }
 
-    private static Verdict judge(String text, int leastSegments) {
+    private static Verdict parse(String text, int minSegments) {
         if (text.isEmpty()) {
             return new Invalid("the name is empty");
         }
@@ -78,19 +78,19 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
                         .formatted(segment));
             }
         }
-        OptionalInt suffix = all.size() > 1 ? versionOf(all.get(all.size() - 1)) : OptionalInt.empty();
-        List<String> named = suffix.isPresent() ? all.subList(0, all.size() - 1) : all;
-        if (named.size() < leastSegments) {
+        OptionalInt suffix = all.size() > 1 ? parseVersion(all.get(all.size() - 1)) : OptionalInt.empty();
+        List<String> nameSegments = suffix.isPresent() ? all.subList(0, all.size() - 1) : all;
+        if (nameSegments.size() < minSegments) {
             return new Invalid("an event name needs at least two segments, such as 'sales.order-placed'");
         }
-        if (RESERVED_FIRST_SEGMENTS.contains(named.get(0))) {
-            return new Invalid("first segment '%s' is reserved".formatted(named.get(0)));
+        if (RESERVED_FIRST_SEGMENTS.contains(nameSegments.get(0))) {
+            return new Invalid("first segment '%s' is reserved".formatted(nameSegments.get(0)));
         }
-        return new Valid(new RowName(text, named, suffix));
+        return new Valid(new RowName(text, nameSegments, suffix));
     }
 
     /** Returns empty unless the segment is {@code vN} with a positive int; it then counts as an ordinary segment. */
-    private static OptionalInt versionOf(String segment) {
+    private static OptionalInt parseVersion(String segment) {
         Matcher version = VERSION.matcher(segment);
         long number = version.matches() ? Long.parseLong(version.group(1)) : 0;
         return number < 1 || number > Integer.MAX_VALUE ? OptionalInt.empty() : OptionalInt.of((int) number);

@@ -22,9 +22,9 @@ public record TableNames(String schema, String outbox, String internalCommand) {
     public static final String SOURCE = "source";
 
     public TableNames {
-        require(schema, "schema");
-        require(outbox, "outbox table");
-        require(internalCommand, "command table");
+        requireIdentifier(schema, "schema");
+        requireIdentifier(outbox, "outbox table");
+        requireIdentifier(internalCommand, "command table");
     }
 
     /** Returns the quoted form {@code "schema"."name"}. */
@@ -37,12 +37,12 @@ public record TableNames(String schema, String outbox, String internalCommand) {
         return '"' + identifier.replace("\"", "\"\"") + '"';
     }
 
-    private static void require(String name, String what) {
-        Objects.requireNonNull(name, what);
+    private static void requireIdentifier(String name, String label) {
+        Objects.requireNonNull(name, label);
         int bytes = name.getBytes(java.nio.charset.StandardCharsets.UTF_8).length;
         if (bytes == 0 || bytes > 63 || name.indexOf('\0') >= 0) {
             throw new IllegalArgumentException(
-                    what + " '" + name + "' must be an identifier of 1 to 63 bytes without NUL");
+                    label + " '" + name + "' must be an identifier of 1 to 63 bytes without NUL");
         }
     }
 }

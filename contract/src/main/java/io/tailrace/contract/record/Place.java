@@ -58,7 +58,7 @@ public record Place(int epoch, long offset) implements Comparable<Place> {
             return epoch < 0 || epoch > MAX_EPOCH || offset < 0 || offset > MAX_OFFSET
                     ? Optional.empty()
                     : Optional.of(new Place(epoch, offset));
-        } catch (NumberFormatException notAPlace) {
+        } catch (NumberFormatException e) {
             return Optional.empty();
         }
     }

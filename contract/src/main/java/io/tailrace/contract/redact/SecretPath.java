@@ -16,23 +16,24 @@ import org.jspecify.annotations.Nullable;
  * @param steps the steps from the payload root; empty for the whole payload
  * @param header the lower-case header name, or {@value #ANY} for all; null for a payload path
  */
-record SecretPath(String text, List<Step> steps, @Nullable String header) {
+record SecretPath(
+        String text, List<PathStep> steps, @Nullable String header) {
 
     static final String ANY = "*";
 
     private static final String HEADERS = "headers";
 
     /** One step of a path: an object field or an array element. */
-    sealed interface Step {}
+    sealed interface PathStep {}
 
     /**
      * Selects an object field.
      *
      * @param name null for all fields
      */
-    record Field(@Nullable String name, boolean inAnyCase) implements Step {
-        boolean takes(String field) {
-            return name == null || name.equals(field) || (inAnyCase && name.equalsIgnoreCase(field));
+    record Field(@Nullable String name, boolean ignoreCase) implements PathStep {
+        boolean matches(String field) {
+            return name == null || name.equals(field) || (ignoreCase && name.equalsIgnoreCase(field));
         }
     }
 
@@ -41,11 +42,11 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
      *
      * @param index zero-based; -1 for all elements
      */
-    record Element(int index) implements Step {
-        static final int EVERY = -1;
+    record Element(int index) implements PathStep {
+        static final int ALL = -1;
 
-        boolean takes(int element) {
-            return index == EVERY || index == element;
+        boolean matches(int element) {
+            return index == ALL || index == element;
         }
     }
 
@@ -54,96 +55,97 @@ record SecretPath(String text, List<Step> steps, @Nullable String header) {
     }
 
     /** Returns the path to a header within the JSON object of a row's headers. */
-    static SecretPath intoHeaders(String header) {
+    static SecretPath forHeader(String header) {
         return new SecretPath(header, List.of(new Field(header.equals(ANY) ? null : header, true)), null);
     }
 
     /** @throws IllegalArgumentException if the syntax is invalid */
     static SecretPath parse(String text) {
-        return new Reader(text).path();
+        return new PathParser(text).parsePath();
     }
 
-    private static final class Reader {
+    private static final class PathParser {
 
         private final String text;
-        private final List<Step> steps = new ArrayList<>();
-        private int at;
+        private final List<PathStep> steps = new ArrayList<>();
+        private int position;
 
-        Reader(String text) {
+        PathParser(String text) {
             this.text = text;
         }
 
-        SecretPath path() {
+        SecretPath parsePath() {
             if (text.equals("$")) {
                 return new SecretPath(text, List.of(), null);
             }
             boolean isPayload = text.startsWith("$.") || text.startsWith("$[");
-            at = isPayload ? 1 : 0;
-            if (at == 0 && !text.startsWith("[")) {
-                field();
+            position = isPayload ? 1 : 0;
+            if (position == 0 && !text.startsWith("[")) {
+                parseField();
             }
-            while (at < text.length()) {
-                switch (text.charAt(at)) {
+            while (position < text.length()) {
+                switch (text.charAt(position)) {
                     case '.' -> {
-                        at++;
-                        field();
+                        position++;
+                        parseField();
                     }
-                    case '[' -> element();
-                    default -> throw wrong("expected '.' or '[' at character " + (at + 1));
+                    case '[' -> parseElement();
+                    default -> throw syntaxError("expected '.' or '[' at character " + (position + 1));
                 }
             }
             return !isPayload && isHeaders(steps.get(0)) ? header() : new SecretPath(text, steps, null);
         }
 
-        private boolean isHeaders(Step first) {
+        private boolean isHeaders(PathStep first) {
             return first instanceof Field field && HEADERS.equals(field.name()) && !text.startsWith("\"");
         }
 
         private SecretPath header() {
             if (steps.size() != 2 || !(steps.get(1) instanceof Field field)) {
-                throw wrong("write headers.<name> for one header, headers.* for all, or $.headers for a payload field");
+                throw syntaxError(
+                        "write headers.<name> for one header, headers.* for all, or $.headers for a payload field");
             }
             String name = field.name();
             return new SecretPath(text, List.of(), name == null ? ANY : name.toLowerCase(Locale.ROOT));
         }
 
-        private void field() {
-            if (at < text.length() && text.charAt(at) == '"') {
-                int end = text.indexOf('"', at + 1);
+        private void parseField() {
+            if (position < text.length() && text.charAt(position) == '"') {
+                int end = text.indexOf('"', position + 1);
                 if (end < 0) {
-                    throw wrong("a quotation mark is not closed");
+                    throw syntaxError("a quotation mark is not closed");
                 }
-                steps.add(new Field(text.substring(at + 1, end), false));
-                at = end + 1;
+                steps.add(new Field(text.substring(position + 1, end), false));
+                position = end + 1;
                 return;
             }
-            int start = at;
-            while (at < text.length() && ".[]\"".indexOf(text.charAt(at)) < 0) {
-                at++;
+            int start = position;
+            while (position < text.length() && ".[]\"".indexOf(text.charAt(position)) < 0) {
+                position++;
             }
-            String name = text.substring(start, at);
+            String name = text.substring(start, position);
             if (name.isBlank() || !name.equals(name.strip())) {
-                throw wrong(
+                throw syntaxError(
                         "a field name is empty, or starts or ends with a space; put such a name in quotation marks");
             }
             steps.add(new Field(name.equals(ANY) ? null : name, false));
         }
 
-        private void element() {
-            int end = text.indexOf(']', at);
-            String index = end < 0 ? "" : text.substring(at + 1, end);
+        private void parseElement() {
+            int end = text.indexOf(']', position);
+            String index = end < 0 ? "" : text.substring(position + 1, end);
             if (index.equals(ANY)) {
-                steps.add(new Element(Element.EVERY));
+                steps.add(new Element(Element.ALL));
             } else if (index.matches("\\d{1,9}")) {
                 steps.add(new Element(Integer.parseInt(index)));
             } else {
-                throw wrong("write array elements as [0] or [*]");
+                throw syntaxError("write array elements as [0] or [*]");
             }
-            at = end + 1;
+            position = end + 1;
         }
 
-        private IllegalArgumentException wrong(String why) {
-            return new IllegalArgumentException("'%s' is not a valid secret path: %s".formatted(text, why));
+        private IllegalArgumentException syntaxError(String reason) {
+            return new IllegalArgumentException("'%s' is not a valid secret path: %s".formatted(text, reason));
         }
     }
 }

@@ -23,23 +23,23 @@ public final class SecretPaths {
 
     public static final SecretPaths NONE = new SecretPaths(List.of());
 
-    private static final byte[] CUT = Bytes.utf8("null").array();
+    private static final byte[] JSON_NULL = Bytes.utf8("null").array();
 
-    private static final byte[] EMPTY_TEXT = Bytes.utf8("\"\"").array();
+    private static final byte[] JSON_EMPTY_STRING = Bytes.utf8("\"\"").array();
 
-    private static final Pattern JSON = Pattern.compile(
+    private static final Pattern JSON_CONTENT_TYPE = Pattern.compile(
             "(application/json|[^;/]+/[^;/]+\\+json|text/json)\\s*(;.*)?", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
     /** The quantifiers are possessive: backtracking over a quote or space would make {@code "utf-8"} match. */
-    private static final Pattern OTHER_CHARSET =
+    private static final Pattern NON_UTF8_CHARSET =
             Pattern.compile(".*;\\s*charset\\s*=\\s*+\"?+(?!utf-?8\\b).*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
-    private final List<SecretPath> ofPayload;
-    private final Set<String> ofHeaders;
+    private final List<SecretPath> payloadPaths;
+    private final Set<String> headerNames;
 
     private SecretPaths(Collection<SecretPath> paths) {
-        ofPayload = paths.stream().filter(path -> path.header() == null).toList();
-        ofHeaders =
+        payloadPaths = paths.stream().filter(path -> path.header() == null).toList();
+        headerNames =
                 paths.stream().map(SecretPath::header).filter(Objects::nonNull).collect(Collectors.toSet());
     }
 
@@ -52,7 +52,7 @@ public final class SecretPaths {
     }
 
     /** Returns the union of both sets of paths. */
-    public SecretPaths and(SecretPaths others) {
+    public SecretPaths merge(SecretPaths others) {
         if (others.isEmpty() || isEmpty()) {
             return isEmpty() ? others : this;
         }
@@ -61,15 +61,16 @@ public final class SecretPaths {
 
     private Stream<SecretPath> paths() {
         return Stream.concat(
-                ofPayload.stream(), ofHeaders.stream().map(name -> new SecretPath("headers." + name, List.of(), name)));
+                payloadPaths.stream(),
+                headerNames.stream().map(name -> new SecretPath("headers." + name, List.of(), name)));
     }
 
     public boolean isEmpty() {
-        return ofPayload.isEmpty() && ofHeaders.isEmpty();
+        return payloadPaths.isEmpty() && headerNames.isEmpty();
     }
 
-    public boolean arePartOfThePayload() {
-        return !ofPayload.isEmpty();
+    public boolean hasPayloadPaths() {
+        return !payloadPaths.isEmpty();
     }
 
     /**
@@ -78,19 +79,19 @@ public final class SecretPaths {
      *
      * @param contentType must declare JSON for the payload to be parsed
      */
-    public Optional<Bytes> cut(Bytes payload, @Nullable String contentType) {
-        if (ofPayload.isEmpty()) {
+    public Optional<Bytes> redact(Bytes payload, @Nullable String contentType) {
+        if (payloadPaths.isEmpty()) {
             return Optional.of(payload);
         }
         return find(payload, contentType)
                 .map(found -> found.ranges().isEmpty()
                         ? payload
-                        : Bytes.of(JsonCutter.replace(payload.array(), found.ranges(), CUT)));
+                        : Bytes.of(JsonRedactor.replace(payload.array(), found.ranges(), JSON_NULL)));
     }
 
     /** Removes the values of secret headers. Reserved headers are never changed. */
-    public Headers cut(Headers headers) {
-        if (ofHeaders.isEmpty()) {
+    public Headers redact(Headers headers) {
+        if (headerNames.isEmpty()) {
             return headers;
         }
         return Headers.of(headers.entries().stream()
@@ -99,17 +100,17 @@ public final class SecretPaths {
     }
 
     /** Replaces secret values in the JSON object of a row's headers with empty strings. Returns empty for invalid JSON. */
-    public Optional<String> cutHeaders(String json) {
-        if (ofHeaders.isEmpty()) {
+    public Optional<String> redactHeaders(String json) {
+        if (headerNames.isEmpty()) {
             return Optional.of(json);
         }
         byte[] bytes = Bytes.utf8(json).array();
         try {
-            JsonCutter.Found found = JsonCutter.find(
-                    bytes, ofHeaders.stream().map(SecretPath::intoHeaders).toList());
-            return Optional.of(Bytes.of(JsonCutter.replace(bytes, found.ranges(), EMPTY_TEXT))
+            JsonRedactor.Matches found = JsonRedactor.find(
+                    bytes, headerNames.stream().map(SecretPath::forHeader).toList());
+            return Optional.of(Bytes.of(JsonRedactor.replace(bytes, found.ranges(), JSON_EMPTY_STRING))
                     .utf8());
-        } catch (JsonCutter.Unreadable whatever) {
+        } catch (JsonRedactor.InvalidJsonException e) {
             return Optional.empty();
         }
     }
@@ -119,9 +120,9 @@ public final class SecretPaths {
      *
      * @param headers the row's custom headers; may include reserved ones
      */
-    public Veil veil(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
+    public SecretMask mask(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
         if (isEmpty()) {
-            return Veil.NONE;
+            return SecretMask.NONE;
         }
         Set<String> values = new LinkedHashSet<>();
         for (Headers.Entry entry : headers.entries()) {
@@ -130,32 +131,32 @@ public final class SecretPaths {
                 values.add(value.utf8());
             }
         }
-        if (payload != null && !ofPayload.isEmpty()) {
-            Optional<JsonCutter.Found> found = find(payload, contentType);
+        if (payload != null && !payloadPaths.isEmpty()) {
+            Optional<JsonRedactor.Matches> found = find(payload, contentType);
             if (found.isEmpty()) {
-                return Veil.WHOLE;
+                return SecretMask.ALL;
             }
             values.addAll(found.get().values());
         }
-        return Veil.of(values);
+        return SecretMask.of(values);
     }
 
     public boolean isSecretHeader(String key) {
-        return !ofHeaders.isEmpty()
+        return !headerNames.isEmpty()
                 && !HeaderName.isReserved(key)
-                && (ofHeaders.contains(SecretPath.ANY) || ofHeaders.contains(key.toLowerCase(Locale.ROOT)));
+                && (headerNames.contains(SecretPath.ANY) || headerNames.contains(key.toLowerCase(Locale.ROOT)));
     }
 
-    private Optional<JsonCutter.Found> find(Bytes payload, @Nullable String contentType) {
+    private Optional<JsonRedactor.Matches> find(Bytes payload, @Nullable String contentType) {
         boolean isJson = contentType != null
-                && JSON.matcher(contentType).matches()
-                && !OTHER_CHARSET.matcher(contentType).matches();
+                && JSON_CONTENT_TYPE.matcher(contentType).matches()
+                && !NON_UTF8_CHARSET.matcher(contentType).matches();
         if (!isJson) {
             return Optional.empty();
         }
         try {
-            return Optional.of(JsonCutter.find(payload.array(), ofPayload));
-        } catch (JsonCutter.Unreadable whatever) {
+            return Optional.of(JsonRedactor.find(payload.array(), payloadPaths));
+        } catch (JsonRedactor.InvalidJsonException e) {
             return Optional.empty();
         }
     }

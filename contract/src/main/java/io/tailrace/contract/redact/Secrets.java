@@ -15,7 +15,7 @@ public final class Secrets {
 
     public static final Secrets NONE = new Secrets(Map.of(), Map.of());
 
-    private static final String REST = ".*";
+    private static final String WILDCARD_SUFFIX = ".*";
 
     private final Map<String, SecretPaths> events;
     private final Map<String, SecretPaths> commands;
@@ -31,12 +31,12 @@ public final class Secrets {
      * @throws IllegalArgumentException if a pattern or path is invalid
      */
     public static Secrets of(Map<String, List<String>> events, Map<String, List<String>> commands) {
-        return new Secrets(compiled(events), compiled(commands));
+        return new Secrets(compile(events), compile(commands));
     }
 
     /** Returns the union of both sets of rules. */
     public Secrets and(Secrets others) {
-        return new Secrets(joined(events, others.events), joined(commands, others.commands));
+        return new Secrets(union(events, others.events), union(commands, others.commands));
     }
 
     public boolean isEmpty() {
@@ -44,43 +44,43 @@ public final class Secrets {
     }
 
     public SecretPaths ofEvent(String name) {
-        return events.isEmpty() ? SecretPaths.NONE : paths(events, RowName.event(name));
+        return events.isEmpty() ? SecretPaths.NONE : matchingPaths(events, RowName.event(name));
     }
 
     public SecretPaths ofCommand(String name) {
-        return commands.isEmpty() ? SecretPaths.NONE : paths(commands, RowName.command(name));
+        return commands.isEmpty() ? SecretPaths.NONE : matchingPaths(commands, RowName.command(name));
     }
 
-    private static SecretPaths paths(Map<String, SecretPaths> rules, RowName.Verdict verdict) {
-        String plain = verdict.match(name -> String.join(".", name.segments()), problem -> "");
+    private static SecretPaths matchingPaths(Map<String, SecretPaths> rules, RowName.Verdict parsed) {
+        String unversioned = parsed.match(name -> String.join(".", name.segments()), problem -> "");
         SecretPaths all = SecretPaths.NONE;
         for (Map.Entry<String, SecretPaths> rule : rules.entrySet()) {
-            if (plain.isEmpty() || takes(rule.getKey(), plain)) {
-                all = all.and(rule.getValue());
+            if (unversioned.isEmpty() || matches(rule.getKey(), unversioned)) {
+                all = all.merge(rule.getValue());
             }
         }
         return all;
     }
 
-    private static boolean takes(String pattern, String plain) {
+    private static boolean matches(String pattern, String unversioned) {
         if (pattern.equals(RoutePattern.ALL)) {
             return true;
         }
-        return pattern.endsWith(REST)
-                ? plain.startsWith(pattern.substring(0, pattern.length() - 1))
-                : plain.equals(pattern);
+        return pattern.endsWith(WILDCARD_SUFFIX)
+                ? unversioned.startsWith(pattern.substring(0, pattern.length() - 1))
+                : unversioned.equals(pattern);
     }
 
-    private static Map<String, SecretPaths> joined(Map<String, SecretPaths> some, Map<String, SecretPaths> more) {
-        Map<String, SecretPaths> all = new LinkedHashMap<>(some);
-        more.forEach((pattern, paths) -> all.merge(pattern, paths, SecretPaths::and));
+    private static Map<String, SecretPaths> union(Map<String, SecretPaths> first, Map<String, SecretPaths> second) {
+        Map<String, SecretPaths> all = new LinkedHashMap<>(first);
+        second.forEach((pattern, paths) -> all.merge(pattern, paths, SecretPaths::merge));
         return all;
     }
 
-    private static Map<String, SecretPaths> compiled(Map<String, List<String>> rules) {
+    private static Map<String, SecretPaths> compile(Map<String, List<String>> rules) {
         Map<String, SecretPaths> compiled = new LinkedHashMap<>();
         rules.forEach(
-                (pattern, paths) -> compiled.merge(withoutVersion(pattern), SecretPaths.of(paths), SecretPaths::and));
+                (pattern, paths) -> compiled.merge(withoutVersion(pattern), SecretPaths.of(paths), SecretPaths::merge));
         return compiled;
     }
 
@@ -88,10 +88,10 @@ public final class Secrets {
         if (pattern.equals(RoutePattern.ALL)) {
             return pattern;
         }
-        boolean isPrefix = pattern.endsWith(REST);
-        String named = isPrefix ? pattern.substring(0, pattern.length() - REST.length()) : pattern;
-        return RowName.command(named)
-                .match(name -> String.join(".", name.segments()) + (isPrefix ? REST : ""), problem -> {
+        boolean isPrefix = pattern.endsWith(WILDCARD_SUFFIX);
+        String base = isPrefix ? pattern.substring(0, pattern.length() - WILDCARD_SUFFIX.length()) : pattern;
+        return RowName.command(base)
+                .match(name -> String.join(".", name.segments()) + (isPrefix ? WILDCARD_SUFFIX : ""), problem -> {
                     throw new IllegalArgumentException(
                             "'%s' is not a valid name pattern: %s".formatted(pattern, problem));
                 });

@@ -1,6 +1,6 @@
 /**
  * Redacts configured secrets before a row is copied or shown to operators. {@link Secrets} finds the paths for a name,
- * {@link SecretPaths} redacts payloads and headers, and {@link Veil} masks the same values in error messages. Content
+ * {@link SecretPaths} redacts payloads and headers, and {@link SecretMask} masks the same values in error messages. Content
  * that cannot be parsed is withheld entirely.
  */
 @NullMarked

@@ -48,14 +48,14 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
      * Returns the delay before the next attempt.
      *
      * @param attempts failed attempts so far, 1 or more
-     * @param chance uniform in [0, 1), drawn once by the caller
+     * @param random uniform in [0, 1), drawn once by the caller
      */
-    public Duration waitAfter(int attempts, double chance) {
+    public Duration waitAfter(int attempts, double random) {
         if (attempts < 1) {
             throw new IllegalArgumentException("no attempt has failed yet");
         }
-        double doubled = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
-        double jittered = doubled * (1 - JITTER + 2 * JITTER * chance);
+        double exponential = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
+        double jittered = exponential * (1 - JITTER + 2 * JITTER * random);
         // Round up so that a retry is never early.
         return Duration.ofMillis((long) Math.min(cap.toMillis(), Math.ceil(jittered)));
     }

@@ -21,9 +21,9 @@ public record PartitionKey(String text, String header) implements Comparable<Par
     /** Keeps the original record key: the ordering key, or the row id if there is none. */
     public static final PartitionKey ORDERING_KEY = new PartitionKey("ordering-key", "");
 
-    private static final String OWN_HEADER = "header:";
+    private static final String HEADER_PREFIX = "header:";
 
-    private static final Map<String, PartitionKey> WORDS = byText(
+    private static final Map<String, PartitionKey> PREDEFINED = byText(
             ORDERING_KEY,
             new PartitionKey("correlation-id", HeaderName.CE_CORRELATIONID.key()),
             new PartitionKey("row-id", HeaderName.CE_ID.key()),
@@ -42,13 +42,13 @@ public record PartitionKey(String text, String header) implements Comparable<Par
      * @throws IllegalArgumentException for any other text
      */
     public static PartitionKey parse(String text) {
-        PartitionKey word = WORDS.get(text);
-        if (word != null) {
-            return word;
+        PartitionKey predefined = PREDEFINED.get(text);
+        if (predefined != null) {
+            return predefined;
         }
-        String header = text.startsWith(OWN_HEADER) ? text.substring(OWN_HEADER.length()) : "";
+        String header = text.startsWith(HEADER_PREFIX) ? text.substring(HEADER_PREFIX.length()) : "";
         if (header.isBlank() || !header.equals(header.strip())) {
-            throw new IllegalArgumentException("must be one of %s, or header:<name>".formatted(WORDS.keySet()));
+            throw new IllegalArgumentException("must be one of %s, or header:<name>".formatted(PREDEFINED.keySet()));
         }
         return new PartitionKey(text, header);
     }
@@ -69,8 +69,8 @@ public record PartitionKey(String text, String header) implements Comparable<Par
     }
 
     private static Map<String, PartitionKey> byText(PartitionKey... keys) {
-        Map<String, PartitionKey> words = new LinkedHashMap<>();
-        List.of(keys).forEach(key -> words.put(key.text, key));
-        return words;
+        Map<String, PartitionKey> index = new LinkedHashMap<>();
+        List.of(keys).forEach(key -> index.put(key.text, key));
+        return index;
     }
 }

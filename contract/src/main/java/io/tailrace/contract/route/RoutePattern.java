@@ -17,37 +17,37 @@ public record RoutePattern(String text) {
     /** Matches every event. */
     public static final String ALL = "*";
 
-    private static final String REST = ".*";
+    private static final String WILDCARD_SUFFIX = ".*";
 
-    private static final int SHORTEST_REST = ".a".length();
+    private static final int MIN_SUFFIX_LENGTH = ".a".length();
 
     /** Returns all patterns that match an event, most specific first. */
-    public static List<String> taking(RowName name, int version) {
+    public static List<String> matching(RowName name, int version) {
         List<String> segments = name.segments();
-        String plain = String.join(".", segments);
+        String unversioned = String.join(".", segments);
         List<String> patterns = new ArrayList<>(segments.size() + 2);
-        patterns.add(plain + ".v" + version);
-        patterns.add(plain);
-        int end = plain.lastIndexOf('.');
+        patterns.add(unversioned + ".v" + version);
+        patterns.add(unversioned);
+        int end = unversioned.lastIndexOf('.');
         while (end > 0) {
-            patterns.add(plain.substring(0, end) + REST);
-            end = plain.lastIndexOf('.', end - 1);
+            patterns.add(unversioned.substring(0, end) + WILDCARD_SUFFIX);
+            end = unversioned.lastIndexOf('.', end - 1);
         }
         patterns.add(ALL);
         return patterns;
     }
 
     /** Returns why this pattern can never match, or empty if it is valid. */
-    public Optional<String> problem() {
+    public Optional<String> validate() {
         if (text.equals(ALL)) {
             return Optional.empty();
         }
         if (!isPrefix()) {
-            return RowName.event(text).match(name -> Optional.empty(), RoutePattern::unnameable);
+            return RowName.event(text).match(name -> Optional.empty(), RoutePattern::neverMatches);
         }
-        String prefix = text.substring(0, text.length() - REST.length());
-        if (prefix.length() + SHORTEST_REST > RowName.MAX_LENGTH) {
-            return unnameable(
+        String prefix = text.substring(0, text.length() - WILDCARD_SUFFIX.length());
+        if (prefix.length() + MIN_SUFFIX_LENGTH > RowName.MAX_LENGTH) {
+            return neverMatches(
                     "a name with this prefix would have more than %d characters".formatted(RowName.MAX_LENGTH));
         }
         // A prefix may have one segment, as a command name may.
@@ -56,21 +56,21 @@ public record RoutePattern(String text) {
                         name -> name.suffixVersion().isPresent()
                                 ? Optional.of("the version must be the last segment, so this pattern matches no event")
                                 : Optional.empty(),
-                        RoutePattern::unnameable);
+                        RoutePattern::neverMatches);
     }
 
     /** Returns the name if this is a valid pattern without a wildcard. */
-    public Optional<RowName> onlyName() {
+    public Optional<RowName> exactName() {
         return isPrefix() || text.equals(ALL)
                 ? Optional.empty()
                 : RowName.event(text).name();
     }
 
     private boolean isPrefix() {
-        return text.endsWith(REST);
+        return text.endsWith(WILDCARD_SUFFIX);
     }
 
-    private static Optional<String> unnameable(String problem) {
+    private static Optional<String> neverMatches(String problem) {
         return Optional.of("the pattern matches no valid event name: " + problem);
     }
 }

@@ -16,21 +16,21 @@ public record TopicTemplate(String text) {
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{[^{}]*}");
 
-    public String fill(RowName name, int version) {
-        return fill(name.context(), String.join(".", name.segments()), Integer.toString(version));
+    public String expand(RowName name, int version) {
+        return expand(name.context(), String.join(".", name.segments()), Integer.toString(version));
     }
 
     /**
      * Returns a problem that affects all events, if any. A template that is invalid for only some names leaves those
      * events without a route at run time.
      *
-     * @param only the rule's event name; empty if the rule has a wildcard
+     * @param exactName the rule's event name; empty if the rule has a wildcard
      * @param isReserved tests whether a topic is internal to Tailrace or Kafka
      */
-    public Optional<String> problem(Optional<RowName> only, Predicate<String> isReserved) {
-        String sample = only.map(
-                        name -> fill(name, name.version(OptionalInt.empty()).orElse(1)))
-                .orElseGet(() -> fill("context", "context.name", "1"));
+    public Optional<String> validate(Optional<RowName> exactName, Predicate<String> isReserved) {
+        String sample = exactName
+                .map(name -> expand(name, name.version(OptionalInt.empty()).orElse(1)))
+                .orElseGet(() -> expand("context", "context.name", "1"));
         Matcher unknown = PLACEHOLDER.matcher(sample);
         if (unknown.find()) {
             return Optional.of("unknown placeholder %s; use {context}, {name} or {version}".formatted(unknown.group()));
@@ -45,7 +45,7 @@ public record TopicTemplate(String text) {
                 : Optional.empty();
     }
 
-    private String fill(String context, String name, String version) {
+    private String expand(String context, String name, String version) {
         return text.replace("{context}", context).replace("{name}", name).replace("{version}", version);
     }
 }

@@ -11,9 +11,9 @@ final class ConfigFixture {
 
     private ConfigFixture() {}
 
-    static final Surroundings NOTHING = surroundings(Map.of(), Map.of());
+    static final Surroundings EMPTY_ENVIRONMENT = environment(Map.of(), Map.of());
 
-    static Surroundings surroundings(Map<String, String> variables, Map<String, String> files) {
+    static Surroundings environment(Map<String, String> variables, Map<String, String> files) {
         return new Surroundings() {
             @Override
             public Optional<String> variable(String name) {
@@ -32,7 +32,7 @@ final class ConfigFixture {
     }
 
     /** Returns a tree with only the required keys. */
-    static Map<String, Object> least() {
+    static Map<String, Object> minimal() {
         return tree(
                 "namespace", "shop",
                 "source.database", "shop",
@@ -48,8 +48,8 @@ final class ConfigFixture {
         return tree;
     }
 
-    static Map<String, Object> leastWith(Object... pathsAndValues) {
-        Map<String, Object> tree = least();
+    static Map<String, Object> minimalWith(Object... pathsAndValues) {
+        Map<String, Object> tree = minimal();
         for (int i = 0; i < pathsAndValues.length; i += 2) {
             put(tree, (String) pathsAndValues[i], pathsAndValues[i + 1]);
         }
@@ -57,8 +57,8 @@ final class ConfigFixture {
     }
 
     /** The required keys, with a list of sources. */
-    static Map<String, Object> severalWith(Object... sources) {
-        Map<String, Object> tree = least();
+    static Map<String, Object> withSources(Object... sources) {
+        Map<String, Object> tree = minimal();
         tree.remove("source");
         tree.put("sources", List.of(sources));
         return tree;
@@ -78,21 +78,21 @@ final class ConfigFixture {
     }
 
     static TailraceConfig read(Map<String, Object> tree) {
-        return read(tree, NOTHING);
+        return read(tree, EMPTY_ENVIRONMENT);
     }
 
-    static TailraceConfig read(Map<String, Object> tree, Surroundings surroundings) {
-        return ConfigReader.read(tree, Map.of(), surroundings).match(config -> config, problems -> {
+    static TailraceConfig read(Map<String, Object> tree, Surroundings environment) {
+        return ConfigReader.read(tree, Map.of(), environment).match(config -> config, problems -> {
             throw new AssertionError(problems);
         });
     }
 
     static List<String> problems(Map<String, Object> tree) {
-        return problems(tree, Map.of(), NOTHING);
+        return problems(tree, Map.of(), EMPTY_ENVIRONMENT);
     }
 
-    static List<String> problems(Map<String, Object> tree, Map<String, Integer> lines, Surroundings surroundings) {
-        return ConfigReader.read(tree, lines, surroundings)
+    static List<String> problems(Map<String, Object> tree, Map<String, Integer> lines, Surroundings environment) {
+        return ConfigReader.read(tree, lines, environment)
                 .match(
                         config -> List.of(),
                         problems -> problems.stream().map(Problem::toString).toList());

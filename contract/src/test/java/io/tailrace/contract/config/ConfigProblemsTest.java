@@ -1,12 +1,12 @@
 package io.tailrace.contract.config;
 
-import static io.tailrace.contract.config.ConfigFixture.NOTHING;
-import static io.tailrace.contract.config.ConfigFixture.least;
-import static io.tailrace.contract.config.ConfigFixture.leastWith;
+import static io.tailrace.contract.config.ConfigFixture.EMPTY_ENVIRONMENT;
+import static io.tailrace.contract.config.ConfigFixture.environment;
+import static io.tailrace.contract.config.ConfigFixture.minimal;
+import static io.tailrace.contract.config.ConfigFixture.minimalWith;
 import static io.tailrace.contract.config.ConfigFixture.problems;
 import static io.tailrace.contract.config.ConfigFixture.read;
-import static io.tailrace.contract.config.ConfigFixture.severalWith;
-import static io.tailrace.contract.config.ConfigFixture.surroundings;
+import static io.tailrace.contract.config.ConfigFixture.withSources;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
@@ -30,9 +30,10 @@ class ConfigProblemsTest {
 
     @Test
     void reportsProblemsInLineOrder() {
-        Map<String, Object> tree = leastWith("engine.poll-interval", "10", "executor.workers", 0, "sourcse", Map.of());
+        Map<String, Object> tree =
+                minimalWith("engine.poll-interval", "10", "executor.workers", 0, "sourcse", Map.of());
         Map<String, Integer> lines = Map.of("executor.workers", 3, "engine.poll-interval", 7, "sourcse", 12);
-        assertThat(problems(tree, lines, NOTHING))
+        assertThat(problems(tree, lines, EMPTY_ENVIRONMENT))
                 .containsExactly(
                         "line 3: executor.workers: must be 1 to 1000",
                         "line 7: engine.poll-interval: needs a unit: ms, s, m, h or d",
@@ -48,14 +49,14 @@ class ConfigProblemsTest {
         "nmaespace, namespace",
         "executor.retry.max-attempt, executor.retry.max-attempts",
     })
-    void suggestsClosestKey(String unknown, String meant) {
-        assertThat(problems(leastWith(unknown, "1")))
-                .containsExactly(unknown + ": is not known; did you mean " + meant + "?");
+    void suggestsClosestKey(String unknown, String suggestion) {
+        assertThat(problems(minimalWith(unknown, "1")))
+                .containsExactly(unknown + ": is not known; did you mean " + suggestion + "?");
     }
 
     @Test
     void suggestsClosestKeyInListElement() {
-        assertThat(problems(severalWith(Map.of("database", "a", "user", "u"), Map.of("databse", "b", "user", "u"))))
+        assertThat(problems(withSources(Map.of("database", "a", "user", "u"), Map.of("databse", "b", "user", "u"))))
                 .containsExactlyInAnyOrder(
                         "sources[1].databse: is not known; did you mean sources[1].database?",
                         "sources[1].database: is missing");
@@ -63,22 +64,22 @@ class ConfigProblemsTest {
 
     @Test
     void rejectsInvalidSourcesList() {
-        Map<String, Object> both = leastWith("sources", List.of(Map.of("database", "b"), "x"), "source.port", 0);
+        Map<String, Object> both = minimalWith("sources", List.of(Map.of("database", "b"), "x"), "source.port", 0);
         assertThat(problems(both))
                 .containsExactlyInAnyOrder(
                         "sources: cannot be combined with source; move that source into this list",
                         "source.port: must be 1 to 65535",
                         "sources[0].user: is missing",
                         "sources[1]: must be a section with nested keys");
-        assertThat(problems(severalWith())).containsExactly("sources: lists no source");
-        Map<String, Object> noList = severalWith();
+        assertThat(problems(withSources())).containsExactly("sources: lists no source");
+        Map<String, Object> noList = withSources();
         noList.put("sources", Map.of("database", "a"));
         assertThat(problems(noList)).containsExactly("sources: must be a list");
     }
 
     @Test
     void reportsAllSourceConflicts() {
-        assertThat(problems(severalWith(
+        assertThat(problems(withSources(
                         Map.of("host", "one", "database", "app", "user", "u"),
                         Map.of("host", "two", "database", "app", "user", "u"),
                         Map.of("host", "two", "database", "app", "user", "u", "name", "again"),
@@ -94,14 +95,14 @@ class ConfigProblemsTest {
 
     @Test
     void validatesExplicitSourceName() {
-        assertThat(problems(leastWith("source.name", "a/b")))
+        assertThat(problems(minimalWith("source.name", "a/b")))
                 .containsExactly("source: name 'a/b' must be 1 to 63 characters of A-Z, a-z, 0-9, '_', '-' and '.'");
-        assertThat(problems(leastWith("source.database", "änderung/1"))).isEmpty();
+        assertThat(problems(minimalWith("source.database", "änderung/1"))).isEmpty();
     }
 
     @Test
     void omitsSuggestionWithoutSimilarKey() {
-        assertThat(problems(leastWith("colour", "blue"))).containsExactly("colour: is not known");
+        assertThat(problems(minimalWith("colour", "blue"))).containsExactly("colour: is not known");
     }
 
     @ParameterizedTest
@@ -116,12 +117,12 @@ class ConfigProblemsTest {
         "source.sslmode, maybe, 'must be one of [disable, allow, prefer, require, verify-ca, verify-full]'",
     })
     void invalidValueReportsExpectedFormat(String key, String value, String problem) {
-        assertThat(problems(leastWith(key, value))).containsExactly(key + ": " + problem);
+        assertThat(problems(minimalWith(key, value))).containsExactly(key + ": " + problem);
     }
 
     @Test
     void reportsConflictingKeysAgainstTheirSection() {
-        assertThat(problems(leastWith("router.retry.base", "10m", "engine.max-queue-size", 10)))
+        assertThat(problems(minimalWith("router.retry.base", "10m", "engine.max-queue-size", 10)))
                 .containsExactlyInAnyOrder(
                         "router.retry: retry cap PT5M must not be below base PT10M",
                         "engine: max-queue-size (10) must be more than max-batch-size (2048)");
@@ -129,19 +130,19 @@ class ConfigProblemsTest {
 
     @Test
     void rejectsWrongNodeTypes() {
-        Map<String, Object> nothing = new HashMap<>();
-        nothing.put("host", null);
-        assertThat(problems(leastWith("http", "on", "engine.poll-interval", List.of(1), "router.routes.rules", "x")))
+        Map<String, Object> nullHost = new HashMap<>();
+        nullHost.put("host", null);
+        assertThat(problems(minimalWith("http", "on", "engine.poll-interval", List.of(1), "router.routes.rules", "x")))
                 .containsExactlyInAnyOrder(
                         "http: must be a section with nested keys",
                         "engine.poll-interval: must be a single value (duration)",
                         "router.routes.rules: must be a list");
-        assertThat(problems(leastWith("http", nothing))).containsExactly("http.host: has no value");
+        assertThat(problems(minimalWith("http", nullHost))).containsExactly("http.host: has no value");
     }
 
     @Test
     void rejectsRouteToInternalTopic() {
-        assertThat(problems(leastWith(
+        assertThat(problems(minimalWith(
                         "router.routes.rules", List.of(Map.of("pattern", "a.b", "topic", "shop.events.dlq")))))
                 .containsExactly(
                         "router.routes.rules[0]: rule 'a.b': topic 'shop.events.dlq': this topic is written by Tailrace or by "
@@ -150,15 +151,15 @@ class ConfigProblemsTest {
 
     @Test
     void resolvesPlaceholdersFromEnvironmentAndFiles() {
-        Surroundings surroundings =
-                surroundings(Map.of("DB_PORT", "6000", "EMPTY", ""), Map.of("/run/secret", "p${x}\n"));
+        Surroundings environment =
+                environment(Map.of("DB_PORT", "6000", "EMPTY", ""), Map.of("/run/secret", "p${x}\n"));
         SourceConfig source = read(
-                        leastWith(
+                        minimalWith(
                                 "source.port", "${DB_PORT}",
                                 "source.password", "${file:/run/secret}",
                                 "source.host", "${EMPTY:-db}.${NOT_SET:-example.org}",
                                 "source.user", "$${literal}"),
-                        surroundings)
+                        environment)
                 .source();
         assertThat(source.port()).isEqualTo(6000);
         assertThat(source.password().reveal()).isEqualTo("p${x}");
@@ -168,7 +169,7 @@ class ConfigProblemsTest {
 
     @Test
     void reportsUnresolvablePlaceholders() {
-        assertThat(problems(leastWith(
+        assertThat(problems(minimalWith(
                         "source.host", "${NOWHERE}",
                         "source.password", "${file:/gone}",
                         "source.user", "${open",
@@ -182,19 +183,20 @@ class ConfigProblemsTest {
 
     @Test
     void noSecretIsPrinted() {
-        TailraceConfig config = read(leastWith("source.password", "s3cret", "kafka.properties", Map.of("p", "s3cret")));
+        TailraceConfig config =
+                read(minimalWith("source.password", "s3cret", "kafka.properties", Map.of("p", "s3cret")));
         assertThat(config.toString()).doesNotContain("s3cret");
-        assertThat(problems(leastWith(
+        assertThat(problems(minimalWith(
                         "source.password", List.of("s3cret"), "kafka.properties.p", List.of(List.of("s3cret")))))
                 .hasSize(2)
                 .noneMatch(problem -> problem.contains("s3cret"));
-        TailraceConfig several = read(severalWith(Map.of("database", "a", "user", "u", "password", "s3cret")));
+        TailraceConfig several = read(withSources(Map.of("database", "a", "user", "u", "password", "s3cret")));
         assertThat(several.toString()).doesNotContain("s3cret");
         assertThat(several.eachSource().get(0).source().password().reveal()).isEqualTo("s3cret");
     }
 
     @Test
     void acceptsMinimalConfig() {
-        assertThat(problems(least())).isEmpty();
+        assertThat(problems(minimal())).isEmpty();
     }
 }

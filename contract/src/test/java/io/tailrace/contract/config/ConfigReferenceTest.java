@@ -9,11 +9,11 @@ class ConfigReferenceTest {
     @Test
     void allDefaultsAreValid() {
         // Defaults are parsed and validated like configured values.
-        assertThat(ConfigFixture.problems(ConfigFixture.least())).isEmpty();
+        assertThat(ConfigFixture.problems(ConfigFixture.minimal())).isEmpty();
     }
 
     @Test
     void noKeyIsListedTwice() {
-        assertThat(Keys.ALL.stream().map(Key::path)).doesNotHaveDuplicates();
+        assertThat(ConfigKeys.ALL.stream().map(ConfigKey::path)).doesNotHaveDuplicates();
     }
 }

@@ -1,9 +1,9 @@
 package io.tailrace.contract.config;
 
-import static io.tailrace.contract.config.ConfigFixture.least;
-import static io.tailrace.contract.config.ConfigFixture.leastWith;
+import static io.tailrace.contract.config.ConfigFixture.minimal;
+import static io.tailrace.contract.config.ConfigFixture.minimalWith;
 import static io.tailrace.contract.config.ConfigFixture.read;
-import static io.tailrace.contract.config.ConfigFixture.severalWith;
+import static io.tailrace.contract.config.ConfigFixture.withSources;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,12 +26,13 @@ import org.junit.jupiter.api.Test;
 /** Tests each configuration section with its defaults and with every key overridden. */
 class ConfigValuesTest {
 
-    private static final TailraceConfig DEFAULTS = read(least());
+    private static final TailraceConfig DEFAULTS = read(minimal());
 
     @Test
     void outboxModeDefaultsToTable() {
         assertThat(DEFAULTS.outbox()).isEqualTo(new OutboxConfig(OutboxMode.TABLE));
-        assertThat(read(leastWith("outbox.mode", "message")).outbox()).isEqualTo(new OutboxConfig(OutboxMode.MESSAGE));
+        assertThat(read(minimalWith("outbox.mode", "message")).outbox())
+                .isEqualTo(new OutboxConfig(OutboxMode.MESSAGE));
     }
 
     @Test
@@ -48,7 +49,7 @@ class ConfigValuesTest {
 
     @Test
     void sourceOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "source.name", "books",
                                 "source.host", "db.example.org",
                                 "source.port", 6543,
@@ -74,7 +75,7 @@ class ConfigValuesTest {
     @Test
     void multipleSourcesDefaults() {
         TailraceConfig config = read(
-                severalWith(Map.of("database", "shop", "user", "app"), Map.of("database", "ledger", "user", "tail")));
+                withSources(Map.of("database", "shop", "user", "app"), Map.of("database", "ledger", "user", "tail")));
         assertThat(config.sources())
                 .containsExactly(
                         DEFAULTS.source(),
@@ -89,7 +90,7 @@ class ConfigValuesTest {
 
     @Test
     void multipleSourcesOverrides() {
-        TailraceConfig config = read(severalWith(
+        TailraceConfig config = read(withSources(
                 Map.of("database", "app", "user", "app", "host", "one"),
                 Map.ofEntries(
                         Map.entry("name", "books"),
@@ -123,7 +124,7 @@ class ConfigValuesTest {
 
     @Test
     void kafkaOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "kafka.bootstrap-servers",
                                 "a:1,b:2",
                                 "kafka.properties",
@@ -139,7 +140,7 @@ class ConfigValuesTest {
 
     @Test
     void topicsOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "topics.partitions",
                                 24,
                                 "topics.replication",
@@ -165,7 +166,7 @@ class ConfigValuesTest {
 
     @Test
     void engineOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "engine.poll-interval", "20ms",
                                 "engine.max-batch-size", 100,
                                 "engine.max-queue-size", 200,
@@ -192,7 +193,7 @@ class ConfigValuesTest {
 
     @Test
     void routerOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "router.routes.default", "none",
                                 "router.routes.rules", List.of(Map.of("pattern", "sales.*", "topic", "sales-{name}")),
                                 "router.routes.audit", false,
@@ -220,7 +221,7 @@ class ConfigValuesTest {
 
     @Test
     void ruleInheritsRouteDefaults() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "router.routes.on-dead-letter",
                                 "halt-key",
                                 "router.routes.rules",
@@ -243,7 +244,7 @@ class ConfigValuesTest {
 
     @Test
     void ruleOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "router.retry.max-attempts",
                                 7,
                                 "router.routes.rules",
@@ -272,7 +273,7 @@ class ConfigValuesTest {
 
     @Test
     void redactOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "redact.events", Map.of("sales.*", List.of("customer.card", "headers.*")),
                                 "redact.commands", Map.of("charge", List.of("iban")),
                                 "redact.scrub", "never"))
@@ -292,7 +293,7 @@ class ConfigValuesTest {
 
     @Test
     void retentionOverrides() {
-        assertThat(read(leastWith("retention.done", "0s", "retention.dead", "90d", "retention.every", "1h"))
+        assertThat(read(minimalWith("retention.done", "0s", "retention.dead", "90d", "retention.every", "1h"))
                         .retention())
                 .isEqualTo(new RetentionConfig(Duration.ZERO, Duration.ofDays(90), Duration.ofHours(1)));
     }
@@ -311,7 +312,7 @@ class ConfigValuesTest {
 
     @Test
     void executorOverrides() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "executor.workers",
                                 3,
                                 "executor.retry",
@@ -339,45 +340,45 @@ class ConfigValuesTest {
 
     @Test
     void retryPolicyFallsBackToUnversionedName() {
-        RetryPolicy ofName = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 3);
-        RetryPolicy ofVersion = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 4);
+        RetryPolicy namePolicy = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 3);
+        RetryPolicy versionPolicy = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 4);
         ExecutorConfig config = new ExecutorConfig(
                 1,
                 RetryPolicy.COMMANDS,
-                Map.of("billing.charge", ofName, "billing.charge.v3", ofVersion),
+                Map.of("billing.charge", namePolicy, "billing.charge.v3", versionPolicy),
                 Duration.ofSeconds(1),
                 MissingHandler.DEAD,
                 Duration.ZERO);
-        assertThat(config.policyOf("billing.charge.v2")).isEqualTo(ofName);
-        assertThat(config.policyOf("billing.charge.v3")).isEqualTo(ofVersion);
+        assertThat(config.policyOf("billing.charge.v2")).isEqualTo(namePolicy);
+        assertThat(config.policyOf("billing.charge.v3")).isEqualTo(versionPolicy);
         assertThat(config.policyOf("billing")).isEqualTo(RetryPolicy.COMMANDS);
     }
 
     @Test
     void deadLetterPolicyResolvesOverridesByName() {
-        ExecutorConfig one = read(leastWith(
+        ExecutorConfig stopsByName = read(minimalWith(
                         "executor.retry-by-name",
                         Map.of(
                                 "ledger.post", Map.of("on-dead-letter", "halt-key"),
                                 "ledger.post.v3", Map.of("base", "1s"),
                                 "ledger.post.v4", Map.of("on-dead-letter", "continue"))))
                 .executor();
-        assertThat(one.haltsKey("ledger.post.v2")).isTrue();
-        assertThat(one.haltsKey("ledger.post.v3"))
+        assertThat(stopsByName.haltsKey("ledger.post.v2")).isTrue();
+        assertThat(stopsByName.haltsKey("ledger.post.v3"))
                 .as("overrides only the retry delay")
                 .isTrue();
-        assertThat(one.haltsKey("ledger.post.v4")).isFalse();
-        assertThat(one.haltsKey("ledger.note")).isFalse();
-        assertThat(one.policyOf("ledger.post")).isEqualTo(RetryPolicy.COMMANDS);
-        ExecutorConfig all = read(leastWith(
+        assertThat(stopsByName.haltsKey("ledger.post.v4")).isFalse();
+        assertThat(stopsByName.haltsKey("ledger.note")).isFalse();
+        assertThat(stopsByName.policyOf("ledger.post")).isEqualTo(RetryPolicy.COMMANDS);
+        ExecutorConfig stopsByDefault = read(minimalWith(
                         "executor.on-dead-letter",
                         "halt-key",
                         "executor.retry-by-name",
                         Map.of("ledger.note", Map.of("on-dead-letter", "continue"), "mail", Map.of("base", "1s"))))
                 .executor();
-        assertThat(all.haltsKey("ledger.note")).isFalse();
-        assertThat(all.haltsKey("mail")).isTrue();
-        assertThat(all.haltsKey("no name!")).isTrue();
+        assertThat(stopsByDefault.haltsKey("ledger.note")).isFalse();
+        assertThat(stopsByDefault.haltsKey("mail")).isTrue();
+        assertThat(stopsByDefault.haltsKey("no name!")).isTrue();
         assertThat(DEFAULTS.executor().haltsKey("ledger.post")).isFalse();
     }
 
@@ -388,7 +389,7 @@ class ConfigValuesTest {
 
     @Test
     void httpOverrides() {
-        assertThat(read(leastWith("http.enabled", false, "http.host", "0.0.0.0", "http.port", 0))
+        assertThat(read(minimalWith("http.enabled", false, "http.host", "0.0.0.0", "http.port", 0))
                         .http())
                 .isEqualTo(new HttpConfig(false, "0.0.0.0", 0));
     }

@@ -1,6 +1,6 @@
 package io.tailrace.contract.config;
 
-import static io.tailrace.contract.config.ConfigFixture.leastWith;
+import static io.tailrace.contract.config.ConfigFixture.minimalWith;
 import static io.tailrace.contract.config.ConfigFixture.problems;
 import static io.tailrace.contract.config.ConfigFixture.read;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -32,7 +32,7 @@ class PastedSettingsTest {
             kafka.bootstrap-servers | one:90920                                 | address 1
             """)
     void invalidAddressGivesAdviceWithoutPassword(String key, String value, String advice) {
-        assertThat(problems(leastWith(key, value)))
+        assertThat(problems(minimalWith(key, value)))
                 .singleElement()
                 .asString()
                 .startsWith(key)
@@ -43,7 +43,7 @@ class PastedSettingsTest {
     @ParameterizedTest
     @ValueSource(strings = {"db_1", " db ", "::1", "[::1]", "one:5433,two"})
     void acceptsHostsSupportedByDriver(String host) {
-        assertThat(read(leastWith("source.host", host)).source().host()).isEqualTo(host.strip());
+        assertThat(read(minimalWith("source.host", host)).source().host()).isEqualTo(host.strip());
     }
 
     @Test
@@ -54,7 +54,8 @@ class PastedSettingsTest {
                 " one:1 , [::1]:2,",
                 "one:1;[::1]:2",
                 "SSL://one:1/,SSL://[::1]:2")) {
-            assertThat(read(leastWith("kafka.bootstrap-servers", servers, "kafka.properties.security.protocol", "SSL"))
+            assertThat(read(minimalWith(
+                                    "kafka.bootstrap-servers", servers, "kafka.properties.security.protocol", "SSL"))
                             .kafka()
                             .bootstrapServers())
                     .isEqualTo("one:1,[::1]:2");
@@ -63,7 +64,7 @@ class PastedSettingsTest {
 
     @Test
     void flattensPropertiesAndRejectsDuplicates() {
-        assertThat(read(leastWith(
+        assertThat(read(minimalWith(
                                 "kafka.properties.linger.ms",
                                 5,
                                 "kafka.properties.ssl.enabled.protocols",
@@ -71,7 +72,7 @@ class PastedSettingsTest {
                         .kafka()
                         .properties())
                 .isEqualTo(Map.of("linger.ms", "5", "ssl.enabled.protocols", "TLSv1.2,TLSv1.3"));
-        assertThat(problems(leastWith("kafka.properties", Map.of("linger.ms", 5, "linger", Map.of("ms", 6)))))
+        assertThat(problems(minimalWith("kafka.properties", Map.of("linger.ms", 5, "linger", Map.of("ms", 6)))))
                 .singleElement()
                 .asString()
                 .contains("kafka.properties.linger.ms", "twice");
@@ -79,14 +80,14 @@ class PastedSettingsTest {
 
     @Test
     void dottedKeySuggestsNestedForm() {
-        Map<String, Object> tree = leastWith("http.enabled", "True");
+        Map<String, Object> tree = minimalWith("http.enabled", "True");
         tree.put("source.port", "1");
         assertThat(problems(tree)).singleElement().asString().contains("source: {port: …}");
     }
 
     @Test
     void missingSpaceAfterColonDoesNotLeakValue() {
-        assertThat(problems(leastWith("source.password:s3cret", "")))
+        assertThat(problems(minimalWith("source.password:s3cret", "")))
                 .singleElement()
                 .asString()
                 .contains("space after the colon")

@@ -22,7 +22,7 @@ class CommitTimeTest {
             int nanos = List.of(0, 120_000_000, 123_456_000, 123_456_789, 999_999_999, 1_000)
                     .get(random.nextInt(6));
             String text = Instant.ofEpochSecond(seconds, nanos).toString();
-            assertThat(CommitTime.millis(text)).as(text).isEqualTo(platform(text));
+            assertThat(CommitTime.parseMillis(text)).as(text).isEqualTo(parseWithJdk(text));
         }
     }
 
@@ -50,13 +50,13 @@ class CommitTimeTest {
                 ""
             })
     void matchesJdkParserOnEdgeCases(String text) {
-        assertThat(CommitTime.millis(text)).isEqualTo(platform(text));
+        assertThat(CommitTime.parseMillis(text)).isEqualTo(parseWithJdk(text));
     }
 
-    private static OptionalLong platform(String text) {
+    private static OptionalLong parseWithJdk(String text) {
         try {
             return OptionalLong.of(Instant.parse(text).toEpochMilli());
-        } catch (DateTimeParseException notATime) {
+        } catch (DateTimeParseException e) {
             return OptionalLong.empty();
         }
     }

@@ -3,9 +3,9 @@ package io.tailrace.contract.header;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.RecordKind;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -33,7 +33,7 @@ class HeadersTest {
 
     @Test
     void kindAndReasonValuesAreStable() {
-        assertThat(Arrays.toString(Kind.values()))
+        assertThat(Arrays.toString(RecordKind.values()))
                 .isEqualTo(
                         "[event, command, control, waiting, failed, behind, early, done, dead, replay, redelivery, bury]");
         assertThat(Arrays.toString(Reason.values()))
@@ -66,7 +66,7 @@ class HeadersTest {
                 .with(HeaderName.ATTEMPT, "3");
         assertThat(headers.entries().stream().map(Headers.Entry::key))
                 .containsExactly("own", "own", "tailrace-attempt");
-        assertThat(headers.number(HeaderName.ATTEMPT)).hasValue(3);
+        assertThat(headers.longValue(HeaderName.ATTEMPT)).hasValue(3);
         assertThat(headers.text("own")).contains("b");
     }
 
@@ -122,8 +122,8 @@ class HeadersTest {
                     .add(key, null)
                     .build();
             headers.text(name);
-            headers.number(name);
-            headers.smallNumber(name);
+            headers.longValue(name);
+            headers.intValue(name);
             headers.place(name);
             headers.kind();
             headers.reason();
@@ -136,7 +136,7 @@ class HeadersTest {
     @Test
     void placeRejectsMalformedText() {
         assertThat(Place.parse("1:4711")).contains(new Place(1, 4711));
-        for (String nonsense : new String[] {
+        for (String malformed : new String[] {
             "",
             ":",
             "1:",
@@ -150,7 +150,7 @@ class HeadersTest {
             "1:281474976710656",
             "1:9999999999999999999"
         }) {
-            assertThat(Place.parse(nonsense)).as(nonsense).isEmpty();
+            assertThat(Place.parse(malformed)).as(malformed).isEmpty();
         }
     }
 }

@@ -47,10 +47,10 @@ class SecretPathsTest {
                 "headers.x | {'headers':{'x':1}} | {'headers':{'x':1}}",
                 "$ | {'x':1} | null",
             })
-    void cuts(String path, String json, String expected) {
-        Optional<Bytes> cut = SecretPaths.of(List.of(path)).cut(Bytes.utf8(quoted(json)), JSON);
+    void redactsPath(String path, String json, String expected) {
+        Optional<Bytes> redacted = SecretPaths.of(List.of(path)).redact(Bytes.utf8(quoted(json)), JSON);
 
-        assertThat(cut.map(Bytes::utf8)).contains(quoted(expected));
+        assertThat(redacted.map(Bytes::utf8)).contains(quoted(expected));
     }
 
     @ParameterizedTest
@@ -67,25 +67,27 @@ class SecretPathsTest {
                 "{'a':\u0001}"
             })
     void withholdsInvalidJson(String text) {
-        assertThat(SecretPaths.of(List.of("card")).cut(Bytes.utf8(quoted(text)), JSON))
+        assertThat(SecretPaths.of(List.of("card")).redact(Bytes.utf8(quoted(text)), JSON))
                 .isEmpty();
     }
 
     @Test
     void withholdsPayloadWithoutUtf8JsonContentType() {
         SecretPaths card = SecretPaths.of(List.of("card"));
-        Bytes digits = Bytes.utf8("{}");
+        Bytes payload = Bytes.utf8("{}");
 
-        assertThat(card.cut(digits, "text/plain")).isEmpty();
-        assertThat(card.cut(digits, null)).isEmpty();
-        assertThat(card.cut(digits, "application/json; charset=utf-16")).isEmpty();
-        assertThat(card.cut(digits, "application/json; charset=\"utf-16\"")).isEmpty();
-        assertThat(card.cut(digits, "application/vnd.shop+json; charset=UTF-8")).contains(digits);
-        assertThat(card.cut(digits, "application/json; charset=\"utf-8\"")).contains(digits);
-        assertThat(card.cut(digits, "application/json;charset = \"UTF8\"; v=1")).contains(digits);
+        assertThat(card.redact(payload, "text/plain")).isEmpty();
+        assertThat(card.redact(payload, null)).isEmpty();
+        assertThat(card.redact(payload, "application/json; charset=utf-16")).isEmpty();
+        assertThat(card.redact(payload, "application/json; charset=\"utf-16\"")).isEmpty();
+        assertThat(card.redact(payload, "application/vnd.shop+json; charset=UTF-8"))
+                .contains(payload);
+        assertThat(card.redact(payload, "application/json; charset=\"utf-8\"")).contains(payload);
+        assertThat(card.redact(payload, "application/json;charset = \"UTF8\"; v=1"))
+                .contains(payload);
         // Without payload paths, any content type passes unchanged.
-        assertThat(SecretPaths.of(List.of("headers.*")).cut(digits, "text/plain"))
-                .contains(digits);
+        assertThat(SecretPaths.of(List.of("headers.*")).redact(payload, "text/plain"))
+                .contains(payload);
     }
 
     @Test
@@ -94,9 +96,9 @@ class SecretPathsTest {
         byte[] overlong = "{\"?ard\":4711}".getBytes(StandardCharsets.ISO_8859_1);
         overlong[2] = (byte) 0xE3;
 
-        assertThat(card.cut(Bytes.of(overlong), JSON)).isEmpty();
-        assertThat(card.cut(Bytes.utf8("[".repeat(100_000)), JSON)).isEmpty();
-        assertThat(card.cut(Bytes.utf8("{\"x\":" + "[".repeat(900) + "]".repeat(900) + "}"), JSON))
+        assertThat(card.redact(Bytes.of(overlong), JSON)).isEmpty();
+        assertThat(card.redact(Bytes.utf8("[".repeat(100_000)), JSON)).isEmpty();
+        assertThat(card.redact(Bytes.utf8("{\"x\":" + "[".repeat(900) + "]".repeat(900) + "}"), JSON))
                 .isPresent();
     }
 
@@ -108,13 +110,13 @@ class SecretPathsTest {
                 .add("region", Bytes.utf8("eu"))
                 .build();
 
-        Headers cut = SecretPaths.of(List.of("headers.api-key")).cut(headers);
-        assertThat(cut.text("Api-Key")).isEmpty();
-        assertThat(cut.entries().stream().map(Headers.Entry::key)).containsExactly("ce_id", "Api-Key", "region");
-        assertThat(cut.text("region")).contains("eu");
-        assertThat(SecretPaths.of(List.of("headers.*")).cut(headers).text(HeaderName.CE_ID))
+        Headers redacted = SecretPaths.of(List.of("headers.api-key")).redact(headers);
+        assertThat(redacted.text("Api-Key")).isEmpty();
+        assertThat(redacted.entries().stream().map(Headers.Entry::key)).containsExactly("ce_id", "Api-Key", "region");
+        assertThat(redacted.text("region")).contains("eu");
+        assertThat(SecretPaths.of(List.of("headers.*")).redact(headers).text(HeaderName.CE_ID))
                 .contains("1");
-        assertThat(SecretPaths.of(List.of("headers.*")).cut(headers).text("region"))
+        assertThat(SecretPaths.of(List.of("headers.*")).redact(headers).text("region"))
                 .isEmpty();
     }
 
@@ -122,27 +124,27 @@ class SecretPathsTest {
     void redactsJsonHeadersToEmptyStrings() {
         SecretPaths key = SecretPaths.of(List.of("headers.api-key"));
 
-        assertThat(key.cutHeaders("{ \"Api-Key\":\"k\",\"region\" : \"eu\"}"))
+        assertThat(key.redactHeaders("{ \"Api-Key\":\"k\",\"region\" : \"eu\"}"))
                 .contains("{ \"Api-Key\":\"\",\"region\" : \"eu\"}");
-        assertThat(SecretPaths.of(List.of("headers.*")).cutHeaders("{\"a\":\"b\"}"))
+        assertThat(SecretPaths.of(List.of("headers.*")).redactHeaders("{\"a\":\"b\"}"))
                 .contains("{\"a\":\"\"}");
-        assertThat(key.cutHeaders("[\"k\"]")).contains("\"\"");
-        assertThat(key.cutHeaders("{\"api-key\"")).isEmpty();
+        assertThat(key.redactHeaders("[\"k\"]")).contains("\"\"");
+        assertThat(key.redactHeaders("{\"api-key\"")).isEmpty();
     }
 
     @Test
     void masksDecodedAndEscapedSecrets() {
         Headers headers = Headers.builder().add("token", Bytes.utf8("t-0815")).build();
-        Veil veil = SecretPaths.of(List.of("card", "pin", "headers.token"))
-                .veil(Bytes.utf8("{\"card\":{\"no\":\"4711\\u002d0042\",\"cvc\":[7]},\"pin\":\"\"}"), JSON, headers);
+        SecretMask mask = SecretPaths.of(List.of("card", "pin", "headers.token"))
+                .mask(Bytes.utf8("{\"card\":{\"no\":\"4711\\u002d0042\",\"cvc\":[7]},\"pin\":\"\"}"), JSON, headers);
 
-        assertThat(veil.over("no 4711-0042 or 4711\\u002d0042, cvc 7, but 17 items, t-0815"))
+        assertThat(mask.apply("no 4711-0042 or 4711\\u002d0042, cvc 7, but 17 items, t-0815"))
                 .isEqualTo("no [redacted] or [redacted], cvc [redacted], but 17 items, [redacted]");
         IllegalStateException thrown =
                 new IllegalStateException("x".repeat(1020) + "4711-0042", new RuntimeException("t-0815"));
-        assertThat(veil.trailOf(thrown).message()).doesNotContain("4711").doesNotContain("4711-0042");
-        assertThat(veil.trailOf(thrown).stack()).doesNotContain("t-0815").contains("SecretPathsTest");
-        assertThat(veil.over("x".repeat(256 * 1024 - 5) + "4711-0042"))
+        assertThat(mask.detailsOf(thrown).message()).doesNotContain("4711").doesNotContain("4711-0042");
+        assertThat(mask.detailsOf(thrown).stack()).doesNotContain("t-0815").contains("SecretPathsTest");
+        assertThat(mask.apply("x".repeat(256 * 1024 - 5) + "4711-0042"))
                 .as("secret spans the search limit")
                 .doesNotContain("4711");
     }
@@ -150,20 +152,21 @@ class SecretPathsTest {
     @Test
     void neverExposesTheStartOfALongSecret() {
         String secret = "4711" + "k".repeat(200_000);
-        Veil veil =
-                SecretPaths.of(List.of("key")).veil(Bytes.utf8("{\"key\":\"" + secret + "\"}"), JSON, Headers.empty());
+        SecretMask mask =
+                SecretPaths.of(List.of("key")).mask(Bytes.utf8("{\"key\":\"" + secret + "\"}"), JSON, Headers.empty());
 
-        assertThat(veil.over("expected " + secret + " but got " + secret)).doesNotContain("4711");
+        assertThat(mask.apply("expected " + secret + " but got " + secret)).doesNotContain("4711");
     }
 
     @Test
     void masksWholeMessageForUnreadablePayload() {
-        Veil veil = SecretPaths.of(List.of("card")).veil(Bytes.utf8("4711"), "text/plain", Headers.empty());
+        SecretMask mask = SecretPaths.of(List.of("card")).mask(Bytes.utf8("4711"), "text/plain", Headers.empty());
 
-        assertThat(veil.over("cannot take 4711")).isEqualTo("[redacted]");
-        assertThat(veil.trailOf(new IllegalStateException("4711")).errorClass()).endsWith("IllegalStateException");
-        assertThat(SecretPaths.NONE.veil(Bytes.utf8("4711"), "text/plain", Headers.empty()))
-                .isSameAs(Veil.NONE);
+        assertThat(mask.apply("cannot take 4711")).isEqualTo("[redacted]");
+        assertThat(mask.detailsOf(new IllegalStateException("4711")).errorClass())
+                .endsWith("IllegalStateException");
+        assertThat(SecretPaths.NONE.mask(Bytes.utf8("4711"), "text/plain", Headers.empty()))
+                .isSameAs(SecretMask.NONE);
     }
 
     @ParameterizedTest

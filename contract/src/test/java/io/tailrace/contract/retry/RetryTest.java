@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 class RetryTest {
 
     @Property
-    void aWaitIsBaseDoubledJitteredAndCapped(
+    void delayIsExponentialWithJitterAndCap(
             @ForAll @IntRange(min = 1, max = 1000) int attempts,
-            @ForAll @DoubleRange(max = 1, maxIncluded = false) double chance) {
+            @ForAll @DoubleRange(max = 1, maxIncluded = false) double random) {
         double exact = 10_000 * Math.pow(2, attempts - 1);
-        long wait = RetryPolicy.EVENTS.waitAfter(attempts, chance).toMillis();
+        long wait = RetryPolicy.EVENTS.waitAfter(attempts, random).toMillis();
         assertThat(wait)
                 .isBetween((long) Math.min(300_000, exact * 0.8), (long) Math.min(300_000, Math.ceil(exact * 1.2)));
     }
@@ -44,40 +44,41 @@ class RetryTest {
     }
 
     @Property
-    void boundedTextFitsAndIsWellFormed(@ForAll String text, @ForAll @IntRange(max = 40) int most) {
-        String bounded = ErrorTrail.bounded(text, most);
+    void boundedTextFitsAndIsWellFormed(@ForAll String text, @ForAll @IntRange(max = 40) int maxBytes) {
+        String bounded = ErrorDetails.truncate(text, maxBytes);
         byte[] bytes = bounded.getBytes(StandardCharsets.UTF_8);
-        assertThat(bytes.length).isLessThanOrEqualTo(most);
+        assertThat(bytes.length).isLessThanOrEqualTo(maxBytes);
         assertThat(new String(bytes, StandardCharsets.UTF_8)).isEqualTo(bounded).doesNotContain("\0");
     }
 
     @Test
     void capturesCyclicOversizedAndThrowingExceptions() {
-        RuntimeException round = new RuntimeException("a\0b\ud800c€") {
+        RuntimeException cyclic = new RuntimeException("a\0b\ud800c€") {
             @Override
             public synchronized Throwable getCause() {
                 return this;
             }
         };
-        ErrorTrail trail = ErrorTrail.of(round);
-        assertThat(trail.message()).isEqualTo("a\ufffdb\ufffdc€");
-        assertThat(trail.stack()).endsWith("caused by one of the above, or by more than fits\n");
-        assertThat(ErrorTrail.of(new RuntimeException((String) null)).message()).isEmpty();
-        ErrorTrail huge = ErrorTrail.of(new RuntimeException("x".repeat(5_000_000)));
-        assertThat(huge.message()).hasSize(ErrorTrail.MAX_MESSAGE_BYTES);
-        assertThat(huge.stack()).hasSizeLessThan(ErrorTrail.MAX_STACK_BYTES);
+        ErrorDetails details = ErrorDetails.of(cyclic);
+        assertThat(details.message()).isEqualTo("a\ufffdb\ufffdc€");
+        assertThat(details.stack()).endsWith("caused by one of the above, or by more than fits\n");
+        assertThat(ErrorDetails.of(new RuntimeException((String) null)).message())
+                .isEmpty();
+        ErrorDetails huge = ErrorDetails.of(new RuntimeException("x".repeat(5_000_000)));
+        assertThat(huge.message()).hasSize(ErrorDetails.MAX_MESSAGE_BYTES);
+        assertThat(huge.stack()).hasSizeLessThan(ErrorDetails.MAX_STACK_BYTES);
         Throwable deep = new IllegalStateException("the root");
         for (int i = 0; i < 3; i++) {
             deep = new RuntimeException("level " + i, deep);
         }
-        assertThat(ErrorTrail.of(deep).stack()).contains("caused by java.lang.IllegalStateException: the root");
+        assertThat(ErrorDetails.of(deep).stack()).contains("caused by java.lang.IllegalStateException: the root");
         RuntimeException hostile = new RuntimeException() {
             @Override
             public String getMessage() {
                 throw new IllegalStateException("no message for you");
             }
         };
-        assertThat(ErrorTrail.of(hostile).message()).contains("could not be read");
-        assertThat(ErrorTrail.of(hostile).stack()).isNotEmpty();
+        assertThat(ErrorDetails.of(hostile).message()).contains("could not be read");
+        assertThat(ErrorDetails.of(hostile).stack()).isNotEmpty();
     }
 }

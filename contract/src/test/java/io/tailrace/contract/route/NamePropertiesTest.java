@@ -15,12 +15,12 @@ import net.jqwik.api.Property;
 /** Compares name parsing and pattern matching with a naive reference implementation on random input. */
 class NamePropertiesTest {
 
-    private static final String FIRST = "abzAZ";
-    private static final String REST = FIRST + "09_-";
-    private static final String FOREIGN = ". $/ö\u0000*{v";
+    private static final String FIRST_CHARS = "abzAZ";
+    private static final String OTHER_CHARS = FIRST_CHARS + "09_-";
+    private static final String NOISE_CHARS = ". $/ö\u0000*{v";
 
     @Property(tries = 500)
-    void whatIsBuiltByTheRulesIsANameAndItsVersionIsRead(@ForAll long seed) {
+    void parsesValidNamesAndVersions(@ForAll long seed) {
         Random random = new Random(seed);
         List<String> segments = segments(random, 2 + random.nextInt(4));
         int version = 1 + random.nextInt(Integer.MAX_VALUE);
@@ -38,11 +38,11 @@ class NamePropertiesTest {
     }
 
     @Property(tries = 1_000)
-    void aNameIsOneExactlyWhenASlowReadingSaysSo(@ForAll long seed) {
+    void validationMatchesReference(@ForAll long seed) {
         Random random = new Random(seed);
         StringBuilder text = new StringBuilder(String.join(".", segments(random, 1 + random.nextInt(4))));
         for (int i = random.nextInt(3); i > 0; i--) {
-            text.insert(random.nextInt(text.length() + 1), FOREIGN.charAt(random.nextInt(FOREIGN.length())));
+            text.insert(random.nextInt(text.length() + 1), NOISE_CHARS.charAt(random.nextInt(NOISE_CHARS.length())));
         }
         if (random.nextInt(4) == 0) {
             text.insert(0, pick(random, List.of("dlq.", "raw.", "tailrace.", "retryx.", "Raw.")));
@@ -50,11 +50,11 @@ class NamePropertiesTest {
         text.append(random.nextInt(20) == 0 ? ".x".repeat(100) : "");
         assertThat(RowName.event(text.toString()).name().isPresent())
                 .as(text.toString())
-                .isEqualTo(isName(text + ""));
+                .isEqualTo(isValidName(text + ""));
     }
 
     @Property(tries = 500)
-    void ofTheRulesThatTakeANameTheMostSpecificComesFirst(@ForAll long seed) {
+    void matchingPatternsAreSortedBySpecificity(@ForAll long seed) {
         Random random = new Random(seed);
         List<String> segments = segments(random, 2 + random.nextInt(3));
         int version = 1 + random.nextInt(3);
@@ -63,29 +63,30 @@ class NamePropertiesTest {
         for (int i = 0; i < 8; i++) {
             rules.add(pattern(random, random.nextBoolean() ? segments : segments(random, 2)));
         }
-        List<String> taking = RoutePattern.taking(name, version).stream()
+        List<String> matching = RoutePattern.matching(name, version).stream()
                 .filter(rules::contains)
                 .toList();
 
-        assertThat(taking).doesNotHaveDuplicates();
-        assertThat(new HashSet<>(taking))
+        assertThat(matching).doesNotHaveDuplicates();
+        assertThat(new HashSet<>(matching))
                 .as("exactly the matching patterns")
                 .isEqualTo(rules.stream()
-                        .filter(rule -> takes(rule, segments, version))
+                        .filter(rule -> matches(rule, segments, version))
                         .collect(java.util.stream.Collectors.toSet()));
-        assertThat(taking).isSortedAccordingTo((one, two) -> weight(two) - weight(one));
+        assertThat(matching).isSortedAccordingTo((one, two) -> specificity(two) - specificity(one));
         assertThat(rules)
-                .allSatisfy(rule -> assertThat(new RoutePattern(rule).problem()).isEmpty());
+                .allSatisfy(
+                        rule -> assertThat(new RoutePattern(rule).validate()).isEmpty());
     }
 
-    private static boolean isName(String text) {
+    private static boolean isValidName(String text) {
         if (text.isEmpty() || text.length() > 200) {
             return false;
         }
         List<String> parts = new ArrayList<>(List.of(text.split("\\.", -1)));
         for (String part : parts) {
             if (part.isEmpty()
-                    || FIRST.indexOf(part.charAt(0)) < 0
+                    || FIRST_CHARS.indexOf(part.charAt(0)) < 0
                             && !Character.toString(part.charAt(0)).matches("[a-zA-Z]")) {
                 return false;
             }
@@ -100,7 +101,7 @@ class NamePropertiesTest {
         return parts.size() >= 2 && !RowName.RESERVED_FIRST_SEGMENTS.contains(parts.get(0));
     }
 
-    private static boolean takes(String rule, List<String> segments, int version) {
+    private static boolean matches(String rule, List<String> segments, int version) {
         if (rule.equals("*")) {
             return true;
         }
@@ -115,7 +116,7 @@ class NamePropertiesTest {
         return parts.equals(segments) || parts.equals(versioned);
     }
 
-    private static int weight(String rule) {
+    private static int specificity(String rule) {
         if (rule.equals("*")) {
             return 0;
         }
@@ -124,10 +125,10 @@ class NamePropertiesTest {
     }
 
     private static String pattern(Random random, List<String> segments) {
-        String plain = String.join(".", segments);
+        String unversioned = String.join(".", segments);
         return switch (random.nextInt(4)) {
-            case 0 -> plain + ".v" + (1 + random.nextInt(3));
-            case 1 -> plain;
+            case 0 -> unversioned + ".v" + (1 + random.nextInt(3));
+            case 1 -> unversioned;
             case 2 -> String.join(".", segments.subList(0, 1 + random.nextInt(segments.size() - 1))) + ".*";
             default -> "*";
         };
@@ -137,9 +138,10 @@ class NamePropertiesTest {
     private static List<String> segments(Random random, int count) {
         List<String> segments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            StringBuilder segment = new StringBuilder().append(FIRST.charAt(random.nextInt(FIRST.length())));
+            StringBuilder segment =
+                    new StringBuilder().append(FIRST_CHARS.charAt(random.nextInt(FIRST_CHARS.length())));
             for (int j = random.nextInt(5); j > 0; j--) {
-                segment.append(REST.charAt(random.nextInt(REST.length())));
+                segment.append(OTHER_CHARS.charAt(random.nextInt(OTHER_CHARS.length())));
             }
             segments.add(segment.toString());
         }

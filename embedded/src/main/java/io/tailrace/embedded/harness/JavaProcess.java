@@ -97,15 +97,15 @@ public class JavaProcess implements AutoCloseable {
         long deadline = System.nanoTime() + timeout.toNanos();
         for (int next = skipped; ; next++) {
             while (next == lines.size()) {
-                long left = deadline - System.nanoTime();
+                long remainingNanos = deadline - System.nanoTime();
                 if (ended) {
                     throw failure("ended without " + wanted + ", exit code " + awaitExit(EXIT_TIMEOUT));
                 }
-                if (left <= 0) {
+                if (remainingNanos <= 0) {
                     return Optional.empty();
                 }
                 try {
-                    TimeUnit.NANOSECONDS.timedWait(this, left);
+                    TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
                 } catch (InterruptedException e) {
                     throw interrupted(e);
                 }
@@ -121,7 +121,7 @@ public class JavaProcess implements AutoCloseable {
         try {
             process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
             process.getOutputStream().flush();
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The process has ended. The next wait for a line reports that.
         }
     }
@@ -207,7 +207,7 @@ public class JavaProcess implements AutoCloseable {
                     notifyAll();
                 }
             }
-        } catch (IOException killed) {
+        } catch (IOException e) {
             // The pipe of a killed process may break instead of ending.
         } finally {
             synchronized (this) {

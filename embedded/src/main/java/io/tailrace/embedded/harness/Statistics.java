@@ -23,15 +23,15 @@ public final class Statistics {
     /**
      * Returns the nearest-rank quantile, which is always one of the values.
      *
-     * @param part above 0 and at most 1
+     * @param fraction above 0 and at most 1
      */
-    public static double quantile(long[] values, double part) {
+    public static double quantile(long[] values, double fraction) {
         if (values.length == 0) {
             throw new IllegalArgumentException("a quantile needs at least one value");
         }
         long[] sorted = values.clone();
         Arrays.sort(sorted);
-        int rank = (int) Math.ceil(part * sorted.length);
+        int rank = (int) Math.ceil(fraction * sorted.length);
         return sorted[Math.max(0, rank - 1)];
     }
 }

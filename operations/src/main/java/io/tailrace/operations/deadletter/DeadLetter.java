@@ -1,14 +1,14 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.CompactedTopic.Live;
-import io.tailrace.broker.LetterIds;
+import io.tailrace.broker.CompactedTopicReader.LatestRecord;
+import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.operations.Database;
+import io.tailrace.operations.OperatorDatabase;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
@@ -17,7 +17,7 @@ import java.util.UUID;
 /**
  * A record of a dead letter topic: an event or command that was given up, with the reason.
  *
- * @param x {@code events}, {@code commands} or a subscription name
+ * @param channel {@code events}, {@code commands} or a subscription name
  * @param rowId several rows may share this id
  * @param headers both application and delivery headers
  * @param value the payload if {@link #payload()} is INLINE, otherwise empty
@@ -29,7 +29,7 @@ import java.util.UUID;
  * @param payloadBytes the size of the value in the topic, also in a listing without payloads
  */
 public record DeadLetter(
-        String x,
+        String channel,
         String rowId,
         Headers headers,
         Bytes value,
@@ -49,21 +49,21 @@ public record DeadLetter(
     }
 
     /** Orders the rows of a key by commit (commands: by due time), and other rows by when their dead letter was written. */
-    static final Comparator<DeadLetter> IN_ORDER = Comparator.comparing(DeadLetter::source)
+    static final Comparator<DeadLetter> REPLAY_ORDER = Comparator.comparing(DeadLetter::source)
             .thenComparing(DeadLetter::placeOrFirst)
             .thenComparing(DeadLetter::writtenAtMs)
             .thenComparing(DeadLetter::key);
 
     /**
      * Returns a stable id that is unique even if several rows share a row id. It consists of the row id and a digest
-     * (see {@link LetterIds}), and is accepted wherever a row id is.
+     * (see {@link DeadLetterIds}), and is accepted wherever a row id is.
      */
     public String letterId() {
-        return LetterIds.of(x, rowId, headers);
+        return DeadLetterIds.of(channel, rowId, headers);
     }
 
     DeadLetter withKey(String other) {
-        return new DeadLetter(x, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
+        return new DeadLetter(channel, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
     }
 
     /** Returns a copy without the payload and stack trace, to save memory. */
@@ -72,19 +72,20 @@ public record DeadLetter(
     }
 
     DeadLetter with(Headers otherHeaders, Bytes otherValue) {
-        return new DeadLetter(x, rowId, otherHeaders, otherValue, partition, offset, writtenAtMs, key, payloadBytes);
+        return new DeadLetter(
+                channel, rowId, otherHeaders, otherValue, partition, offset, writtenAtMs, key, payloadBytes);
     }
 
     /** Returns empty if the row id is not a UUID, in which case no table has the row. */
     Optional<UUID> uuid() {
-        return Database.uuid(rowId);
+        return OperatorDatabase.parseUuid(rowId);
     }
 
-    static DeadLetter of(String x, Live live) {
+    static DeadLetter of(String channel, LatestRecord live) {
         String key = live.key().utf8();
         return new DeadLetter(
-                x,
-                LetterIds.rowId(key),
+                channel,
+                DeadLetterIds.rowId(key),
                 live.headers(),
                 live.value(),
                 live.partition(),
@@ -117,7 +118,7 @@ public record DeadLetter(
     }
 
     public int attempts() {
-        return headers.smallNumber(HeaderName.ATTEMPT).orElse(0);
+        return headers.intValue(HeaderName.ATTEMPT).orElse(0);
     }
 
     public String errorClass() {
@@ -141,14 +142,14 @@ public record DeadLetter(
      * Returns the later of the failure time and the record timestamp, in epoch milliseconds. Retention counts from
      * here, because the row may have waited for weeks before it failed.
      */
-    long lastMomentMs() {
+    long lastActivityMs() {
         return Math.max(
                 writtenAtMs,
                 failedAt().or(this::firstFailedAt).map(Instant::toEpochMilli).orElse(writtenAtMs));
     }
 
     public int replayCount() {
-        return headers.smallNumber(HeaderName.REPLAY_COUNT).orElse(0);
+        return headers.intValue(HeaderName.REPLAY_COUNT).orElse(0);
     }
 
     public Payload payload() {
@@ -163,40 +164,41 @@ public record DeadLetter(
     boolean isMalformedRow() {
         return Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
                         // For a command, the executor that rejects the row overwrites the stage.
-                        && (x.equals(Topics.COMMANDS) || text(HeaderName.STAGE).equals("capture"))
-                || isOrder();
+                        && (channel.equals(Topics.COMMANDS)
+                                || text(HeaderName.STAGE).equals("capture"))
+                || isControlRecord();
     }
 
     /** Whether this is an action or reply that the router could not parse, rather than a row. */
-    boolean isOrder() {
+    boolean isControlRecord() {
         return text(HeaderName.STAGE).equals("control");
     }
 
     /** Whether even the headers were too large, so that only the identifying ones were kept. */
-    boolean isBare() {
+    boolean hasTruncatedHeaders() {
         // A row with a payload always has a content type.
         return payload() == Payload.OMITTED
                 && headers.text(HeaderName.CONTENT_TYPE).isEmpty();
     }
 
     /** Whether the payload or the value of a secret header was omitted. */
-    boolean refersToItsRow() {
+    boolean hasOmittedData() {
         return payload() == Payload.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
     }
 
-    boolean isOfSubscription() {
-        return !x.equals(Topics.EVENTS) && !x.equals(Topics.COMMANDS);
+    boolean isFromSubscription() {
+        return !channel.equals(Topics.EVENTS) && !channel.equals(Topics.COMMANDS);
     }
 
     /** Whether a replay must restore omitted data. A subscription's executor reads it from the raw topic itself. */
-    boolean needsItsRow() {
-        return refersToItsRow() && !isOfSubscription();
+    boolean needsRestore() {
+        return hasOmittedData() && !isFromSubscription();
     }
 
     /** Returns the row's sequence number within its key. Events without a place header use the seq header. */
     public Optional<Place> place() {
         Optional<Place> place = headers.place(HeaderName.PLACE);
-        return x.equals(Topics.COMMANDS) || place.isPresent() ? place : headers.place(HeaderName.SEQ);
+        return channel.equals(Topics.COMMANDS) || place.isPresent() ? place : headers.place(HeaderName.SEQ);
     }
 
     private Place placeOrFirst() {
@@ -208,12 +210,12 @@ public record DeadLetter(
     }
 
     private Optional<Instant> instant(HeaderName name) {
-        return headers.number(name).stream().mapToObj(Instant::ofEpochMilli).findFirst();
+        return headers.longValue(name).stream().mapToObj(Instant::ofEpochMilli).findFirst();
     }
 
     /** Omits the payload, which must not be logged. */
     @Override
     public String toString() {
-        return "DeadLetter[" + x + " " + rowId + " " + name() + " " + reason() + "]";
+        return "DeadLetter[" + channel + " " + rowId + " " + name() + " " + reason() + "]";
     }
 }

@@ -1,14 +1,14 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.CompactedTopic.Live;
-import io.tailrace.broker.RecordsByOffset;
+import io.tailrace.broker.CompactedTopicReader.LatestRecord;
+import io.tailrace.broker.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.deadletter.LetterTransactions.Step;
-import io.tailrace.operations.deadletter.Replay.Newer;
-import io.tailrace.operations.deadletter.Replay.Order;
+import io.tailrace.operations.deadletter.DeadLetterTransactions.PlannedWrite;
+import io.tailrace.operations.deadletter.Replay.ActionReport;
+import io.tailrace.operations.deadletter.Replay.LetterResult;
+import io.tailrace.operations.deadletter.Replay.NewerCount;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import io.tailrace.operations.deadletter.Replay.Report;
-import io.tailrace.operations.deadletter.Replay.Row;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,78 +28,79 @@ final class EventReplay implements AutoCloseable {
     private static final String CHANGED = "the row changed during the replay, or has unreadable headers";
 
     private final TailraceConfig config;
-    private final String x;
-    private final Order order;
-    private final ClaimChecks checks;
-    private final RecordsByOffset topic;
-    private final ReplayRecords records;
+    private final String channel;
+    private final OperatorRequest request;
+    private final PayloadRestorer restorer;
+    private final RecordFetcher topic;
+    private final DeadLetterActionRecords records;
 
     /** By {@link DeadLetter#key()}. */
-    private Map<String, Newer> newer = Map.of();
+    private Map<String, NewerCount> newer = Map.of();
 
-    EventReplay(TailraceConfig config, String x, Order order) {
+    EventReplay(TailraceConfig config, String channel, OperatorRequest request) {
         this.config = config;
-        this.x = x;
-        this.order = order;
-        this.checks = new ClaimChecks(config);
-        this.topic = new RecordsByOffset(config.kafka(), config.topicNames().deadLetters(x));
-        this.records = new ReplayRecords(config, order);
+        this.channel = channel;
+        this.request = request;
+        this.restorer = new PayloadRestorer(config);
+        this.topic = new RecordFetcher(config.kafka(), config.topicNames().deadLetters(channel));
+        this.records = new DeadLetterActionRecords(config, request);
     }
 
-    Report run(Selection selection, int batchRows) {
-        if (order.dryRun()) {
-            return Report.complete(
-                    order, read(selection).stream().map(this::judged).toList());
+    ActionReport run(DeadLetterFilter filter, int batchRows) {
+        if (request.dryRun()) {
+            return ActionReport.complete(
+                    request, read(filter).stream().map(this::evaluate).toList());
         }
-        return new LetterTransactions(config, x, order, batchRows, checks::weight)
-                .run(() -> read(selection), this::steps);
+        return new DeadLetterTransactions(config, channel, request, batchRows, restorer::replayBytes)
+                .run(() -> read(filter), this::planBatch);
     }
 
-    private List<DeadLetter> read(Selection selection) {
-        LetterTopic.Snapshot letters = new LetterTopic(config, x).snapshot(selection);
-        newer = new NewerRows(config).look(letters.selected(), letters.letterIds());
-        checks.look(letters.selected());
+    private List<DeadLetter> read(DeadLetterFilter filter) {
+        DeadLetterReader.Snapshot letters = new DeadLetterReader(config, channel).snapshot(filter);
+        newer = new NewerEventCounter(config).count(letters.selected(), letters.letterIds());
+        restorer.lookUp(letters.selected());
         return letters.selected();
     }
 
-    private Row judged(DeadLetter letter) {
-        Row row = letter.isMalformedRow() ? Row.malformed(letter) : checks.judged(letter);
+    private LetterResult evaluate(DeadLetter letter) {
+        LetterResult row = letter.isMalformedRow() ? LetterResult.malformed(letter) : restorer.evaluate(letter);
         // The count is unknown for a subscription, because its inbox is not read.
-        boolean isUnknown = letter.isOfSubscription() && letter.orderingKey().isPresent();
-        return row.judgedBy(isUnknown ? new Newer(0, false) : newer.getOrDefault(letter.key(), Newer.NONE), order);
+        boolean isUnknown = letter.isFromSubscription() && letter.orderingKey().isPresent();
+        return row.checkOrdering(
+                isUnknown ? new NewerCount(0, false) : newer.getOrDefault(letter.key(), NewerCount.NONE), request);
     }
 
     /** Reads the payloads of one batch. */
-    private List<Step> steps(List<DeadLetter> batch) {
+    private List<PlannedWrite> planBatch(List<DeadLetter> batch) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
-        batch.forEach(head -> offsets.computeIfAbsent(head.partition(), partition -> new TreeSet<>())
-                .add(head.offset()));
-        Map<String, DeadLetter> whole = offsets.entrySet().stream()
-                .flatMap(partition -> topic.at(partition.getKey(), partition.getValue()).stream())
-                .map(record -> DeadLetter.of(x, Live.of(record)))
+        batch.forEach(summary -> offsets.computeIfAbsent(summary.partition(), partition -> new TreeSet<>())
+                .add(summary.offset()));
+        Map<String, DeadLetter> withPayload = offsets.entrySet().stream()
+                .flatMap(partition -> topic.fetch(partition.getKey(), partition.getValue()).stream())
+                .map(record -> DeadLetter.of(channel, LatestRecord.of(record)))
                 .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
         return batch.stream()
-                .map(head -> step(head, whole.get(head.letterId())))
+                .map(summary -> planStep(summary, withPayload.get(summary.letterId())))
                 .toList();
     }
 
-    private Step step(DeadLetter head, @Nullable DeadLetter whole) {
-        if (whole == null) {
-            return new Step(new Row(head, Outcome.PAYLOAD_OMITTED, SUPERSEDED));
+    private PlannedWrite planStep(DeadLetter summary, @Nullable DeadLetter withPayload) {
+        if (withPayload == null) {
+            return new PlannedWrite(new LetterResult(summary, Outcome.PAYLOAD_OMITTED, SUPERSEDED));
         }
-        Row row = judged(head);
+        LetterResult row = evaluate(summary);
         if (row.outcome() != Outcome.WOULD_REPLAY) {
-            return new Step(row);
+            return new PlannedWrite(row);
         }
-        return checks.redeemed(whole.withKey(head.key()))
-                .map(letter -> new Step(row.as(Outcome.REPLAYED), records.of(letter)))
-                .orElseGet(() -> new Step(new Row(head, Outcome.PAYLOAD_OMITTED, CHANGED)));
+        return restorer.restore(withPayload.withKey(summary.key()))
+                .map(letter -> new PlannedWrite(row.withOutcome(Outcome.REPLAYED), records.replay(letter)))
+                .orElseGet(() -> new PlannedWrite(new LetterResult(summary, Outcome.PAYLOAD_OMITTED, CHANGED)));
     }
 
     @Override
     public void close() {
         try (topic) {
-            checks.close();
+            restorer.close();
         }
     }
 }

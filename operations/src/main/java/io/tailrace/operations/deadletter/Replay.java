@@ -14,32 +14,32 @@ public final class Replay {
      * The options and audit details of an operator's action.
      *
      * @param id unique for each run; written to replayed records and audit records
-     * @param by the operator's name, written to the same records; truncated to 64 characters
+     * @param operator the operator's name, written to the same records; truncated to 64 characters
      * @param dryRun whether to report the outcomes without writing anything
      * @param strict whether to refuse a row if newer rows of its key were delivered
      * @param why the operator's reason, for the audit record; may be empty; truncated to 200 characters
      */
-    public record Order(String id, String by, boolean dryRun, boolean strict, String why) {
-        private static final int MAX_BY = 64;
-        private static final int MAX_WHY = 200;
+    public record OperatorRequest(String id, String operator, boolean dryRun, boolean strict, String why) {
+        private static final int MAX_OPERATOR_LENGTH = 64;
+        private static final int MAX_REASON_LENGTH = 200;
 
-        public Order {
+        public OperatorRequest {
             Objects.requireNonNull(id, "id");
-            by = by.length() > MAX_BY ? by.substring(0, MAX_BY) : by;
-            why = why.length() > MAX_WHY ? why.substring(0, MAX_WHY) : why;
+            operator = operator.length() > MAX_OPERATOR_LENGTH ? operator.substring(0, MAX_OPERATOR_LENGTH) : operator;
+            why = why.length() > MAX_REASON_LENGTH ? why.substring(0, MAX_REASON_LENGTH) : why;
         }
 
-        public Order(String id, String by, boolean dryRun, boolean strict) {
-            this(id, by, dryRun, strict, "");
+        public OperatorRequest(String id, String operator, boolean dryRun, boolean strict) {
+            this(id, operator, dryRun, strict, "");
         }
 
-        public Order because(String reason) {
-            return new Order(id, by, dryRun, strict, reason);
+        public OperatorRequest because(String reason) {
+            return new OperatorRequest(id, operator, dryRun, strict, reason);
         }
 
         /** Creates a non-strict request. */
-        public Order(String id, String by, boolean dryRun) {
-            this(id, by, dryRun, false);
+        public OperatorRequest(String id, String operator, boolean dryRun) {
+            this(id, operator, dryRun, false);
         }
     }
 
@@ -100,16 +100,16 @@ public final class Replay {
      *
      * @param isComplete false if the count is a lower bound, because raw records have expired or the scan timed out
      */
-    public record Newer(long rows, boolean isComplete) {
+    public record NewerCount(long rows, boolean isComplete) {
 
-        public static final Newer NONE = new Newer(0, true);
+        public static final NewerCount NONE = new NewerCount(0, true);
 
         /** Returns the count, followed by a plus sign if it is a lower bound. */
         public String text() {
             return isComplete ? Long.toString(rows) : rows + "+";
         }
 
-        Optional<String> objection() {
+        Optional<String> strictRefusal() {
             if (rows > 0) {
                 return Optional.of("%s newer rows of its key were delivered".formatted(text()));
             }
@@ -125,42 +125,42 @@ public final class Replay {
      * @param because an explanation for the operator; may be empty
      * @param newer empty if newer rows were not counted
      */
-    public record Row(DeadLetter letter, Outcome outcome, String because, Optional<Newer> newer) {
+    public record LetterResult(DeadLetter letter, Outcome outcome, String because, Optional<NewerCount> newer) {
 
-        Row(DeadLetter letter, Outcome outcome, String because) {
+        LetterResult(DeadLetter letter, Outcome outcome, String because) {
             this(letter, outcome, because, Optional.empty());
         }
 
-        Row(DeadLetter letter, Outcome outcome) {
+        LetterResult(DeadLetter letter, Outcome outcome) {
             this(letter, outcome, "");
         }
 
-        private Row with(Newer seen) {
-            return new Row(letter, outcome, because, Optional.of(seen));
+        private LetterResult withNewer(NewerCount count) {
+            return new LetterResult(letter, outcome, because, Optional.of(count));
         }
 
         /** Adds the count of newer rows. In a strict replay, refuses a row that would be delivered out of order. */
-        Row judgedBy(Newer seen, Order order) {
-            Optional<String> objection = order.strict() ? seen.objection() : Optional.empty();
-            return outcome != Outcome.WOULD_REPLAY || objection.isEmpty()
-                    ? with(seen)
-                    : new Row(letter, Outcome.NEWER_DELIVERED, objection.get()).with(seen);
+        LetterResult checkOrdering(NewerCount count, OperatorRequest request) {
+            Optional<String> strictRefusal = request.strict() ? count.strictRefusal() : Optional.empty();
+            return outcome != Outcome.WOULD_REPLAY || strictRefusal.isEmpty()
+                    ? withNewer(count)
+                    : new LetterResult(letter, Outcome.NEWER_DELIVERED, strictRefusal.get()).withNewer(count);
         }
 
-        Row as(Outcome other) {
-            return new Row(letter, other, because, newer);
+        LetterResult withOutcome(Outcome other) {
+            return new LetterResult(letter, other, because, newer);
         }
 
-        static Row foreign(DeadLetter letter) {
+        static LetterResult unknownSource(DeadLetter letter) {
             String why = "source %s is not configured".formatted(letter.source());
-            return new Row(letter, Outcome.NOT_FOUND, why);
+            return new LetterResult(letter, Outcome.NOT_FOUND, why);
         }
 
-        static Row malformed(DeadLetter letter) {
-            return new Row(
+        static LetterResult malformed(DeadLetter letter) {
+            return new LetterResult(
                     letter,
                     Outcome.MALFORMED,
-                    letter.isOrder()
+                    letter.isControlRecord()
                             ? "a control record, not a row: if it was an operator's action, repeat that; then discard this letter"
                             : "insert a corrected row");
         }
@@ -172,7 +172,7 @@ public final class Replay {
     }
 
     /** Whether an action ran to its end, was fenced or failed. */
-    public enum Ending {
+    public enum Completion {
         /** Every selected row was processed. */
         COMPLETE,
         /**
@@ -194,25 +194,27 @@ public final class Replay {
      * @param remaining the number of selected rows that were not processed
      * @param because the failure message; may be empty
      */
-    public record Report(Order order, List<Row> rows, int remaining, Ending ending, String because) {
-        public Report {
+    public record ActionReport(
+            OperatorRequest request, List<LetterResult> rows, int remaining, Completion completion, String because) {
+        public ActionReport {
             rows = List.copyOf(rows);
         }
 
-        Report(Order order, List<Row> rows, int remaining, Ending ending) {
-            this(order, rows, remaining, ending, "");
+        ActionReport(OperatorRequest request, List<LetterResult> rows, int remaining, Completion completion) {
+            this(request, rows, remaining, completion, "");
         }
 
-        static Report complete(Order order, List<Row> rows) {
-            return new Report(order, rows, 0, Ending.COMPLETE);
+        static ActionReport complete(OperatorRequest request, List<LetterResult> rows) {
+            return new ActionReport(request, rows, 0, Completion.COMPLETE);
         }
 
         /** Returns a partial report, or throws the failure if no row was processed. */
-        static Report failed(Order order, List<Row> rows, int remaining, RuntimeException failure) {
+        static ActionReport failed(
+                OperatorRequest request, List<LetterResult> rows, int remaining, RuntimeException failure) {
             if (rows.isEmpty()) {
                 throw failure;
             }
-            return new Report(order, rows, remaining, Ending.FAILED, String.valueOf(failure.getMessage()));
+            return new ActionReport(request, rows, remaining, Completion.FAILED, String.valueOf(failure.getMessage()));
         }
 
         public long count(Outcome outcome) {
@@ -221,7 +223,7 @@ public final class Replay {
 
         /** Whether the action completed and no selected row needs further action. */
         public boolean isDone() {
-            return ending == Ending.COMPLETE
+            return completion == Completion.COMPLETE
                     && remaining == 0
                     && rows.stream().allMatch(row -> row.outcome().isDone());
         }

@@ -1,5 +1,5 @@
 /**
- * Lists, replays, skips, discards and expires dead letters. {@code DeadLetters} is the entry point.
+ * Lists, replays, skips, discards and expires dead letters. {@code DeadLetterAdmin} is the entry point.
  */
 @NullMarked
 package io.tailrace.operations.deadletter;

@@ -19,10 +19,10 @@ public record InboxRow(
         int rawPartition,
         long rawOffset,
         Place place,
-        int turn,
+        int revision,
         boolean isDead) {
 
-    public InboxRow atTurn(int next) {
+    public InboxRow withRevision(int next) {
         return new InboxRow(id, name, orderingKey, rawPartition, rawOffset, place, next, isDead);
     }
 }

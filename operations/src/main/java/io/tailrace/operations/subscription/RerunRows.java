@@ -13,7 +13,7 @@ import java.util.UUID;
 
 /**
  * Reads and reopens the inbox rows of events that a subscription is to handle again. Statements auto-commit, and all
- * but {@link #expired} use the primary key.
+ * but {@link #countExpired} use the primary key.
  */
 final class RerunRows {
 
@@ -47,7 +47,7 @@ final class RerunRows {
             WHERE d.subscription = ? AND d.source = ? AND d.status = 'COMPLETED' AND d.raw_offset < p.first_offset
                 AND date_part('epoch', d.created_at) BETWEEN ? AND ?""";
 
-    record State(Rerun.Outcome outcome, int turn) {}
+    record State(SubscriptionRerun.Outcome outcome, int revision) {}
 
     private final Connection connection;
     private final String table;
@@ -76,7 +76,7 @@ final class RerunRows {
     }
 
     /** Counts events first handled in the window whose raw record lies before its partition's first offset. */
-    long expired(List<Long> firstOffsets, TimeWindow window) throws SQLException {
+    long countExpired(List<Long> firstOffsets, TimeWindow window) throws SQLException {
         Array firsts = connection.createArrayOf("bigint", firstOffsets.toArray());
         long since = window.since().getEpochSecond();
         long until = window.until().getEpochSecond() + 1;
@@ -96,7 +96,7 @@ final class RerunRows {
                 connection,
                 sql.formatted(table),
                 UUID.class,
-                row -> new State(Rerun.Outcome.valueOf(row.getString(3)), row.getInt(2)),
+                row -> new State(SubscriptionRerun.Outcome.valueOf(row.getString(3)), row.getInt(2)),
                 subscription,
                 source,
                 round,

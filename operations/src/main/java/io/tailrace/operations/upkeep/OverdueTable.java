@@ -30,9 +30,9 @@ public abstract class OverdueTable {
             AND (r.ordering_key IS NULL OR r.ordering_key <> ALL (?)) AND r.<id> <> ALL (?)""";
 
     /** Evaluated once per statement, so that all rows use the same cutoff. */
-    private static final String LIMIT = "(SELECT statement_timestamp() - ? * interval '1 millisecond')";
+    private static final String CUTOFF = "(SELECT statement_timestamp() - ? * interval '1 millisecond')";
 
-    private static final int LIMITS = 3;
+    private static final int CUTOFF_PARAMETERS = 3;
 
     private static final String COUNT = """
             SELECT count(*) FILTER (WHERE r.status = 'PENDING'), count(*) FILTER (WHERE r.status = 'DEAD'),
@@ -42,8 +42,8 @@ public abstract class OverdueTable {
     private static final String WHERE = " FROM ONLY %s r WHERE r.ctid > ?::tid AND r.ctid < ?::tid AND %s";
 
     final String table;
-    private final Words words;
-    private final List<String> of;
+    private final SqlFragments fragments;
+    private final List<String> filterParameters;
     private final String where;
 
     /**
@@ -53,11 +53,11 @@ public abstract class OverdueTable {
      * @param key the columns that identify a lane
      * @param due the due time, never earlier than the row's creation
      * @param waits whether the row is paused or leased; never null
-     * @param isOne a condition on {@code r} that selects the channel's rows, with text parameters
+     * @param filter a condition on {@code r} that selects the channel's rows, with text parameters
      */
-    record Words(String id, String key, String due, String waits, String isOne) {
+    record SqlFragments(String id, String key, String due, String waits, String filter) {
 
-        private String in(String sql) {
+        private String expand(String sql) {
             return sql.replace("<id>", id)
                     .replace("<key h>", key.formatted("h"))
                     .replace("<key r>", key.formatted("r"))
@@ -70,46 +70,48 @@ public abstract class OverdueTable {
 
     /**
      * @param table qualified and quoted
-     * @param of the parameters of {@link Words#isOne}
+     * @param filterParameters the parameters of {@link SqlFragments#filter}
      */
-    OverdueTable(String table, Words words, List<String> of) {
+    OverdueTable(String table, SqlFragments fragments, List<String> filterParameters) {
         this.table = table;
-        this.words = words;
-        this.of = List.copyOf(of);
-        this.where = words.isOne() + " AND "
-                + words.in(IS_OVERDUE).replace("<table>", table).replace("<limit>", LIMIT);
+        this.fragments = fragments;
+        this.filterParameters = List.copyOf(filterParameters);
+        this.where = fragments.filter() + " AND "
+                + fragments.expand(IS_OVERDUE).replace("<table>", table).replace("<limit>", CUTOFF);
     }
 
     /** Counts the rows that are overdue by at least the given time, except those that executors are working on. */
-    public Seen count(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException {
-        List<Seen> seen = new ArrayList<>();
-        Sweep.over(connection, table, waiting, stretch -> {
-            seen.add(Sql.one(
+    public OverdueCounts count(Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+            throws SQLException {
+        List<OverdueCounts> counts = new ArrayList<>();
+        TableScanner.scan(connection, table, sleeper, range -> {
+            counts.add(Sql.one(
                     connection,
-                    words.in(COUNT) + from(stretch),
-                    row -> new Seen(row.getLong(1), row.getLong(2), row.getDouble(3)),
-                    parameters(connection, stretch, overdue, but)));
+                    fragments.expand(COUNT) + fromClause(range),
+                    row -> new OverdueCounts(row.getLong(1), row.getLong(2), row.getDouble(3)),
+                    parameters(connection, range, overdue, inFlight)));
             return Optional.empty();
         });
-        return seen.stream().reduce(Seen.NONE, Seen::plus);
+        return counts.stream().reduce(OverdueCounts.NONE, OverdueCounts::plus);
     }
 
     /** Dispatches the rows that {@link #count} finds, and returns how many were sent. */
-    public abstract Seen wake(Connection connection, Duration overdue, InHand but, Waiting waiting) throws SQLException;
+    public abstract OverdueCounts redispatch(
+            Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper) throws SQLException;
 
     /** Returns the FROM and WHERE clauses that select the overdue rows {@code r} of a page range. */
-    String from(Sweep.Stretch stretch) {
-        return WHERE.formatted(stretch.table(), where);
+    String fromClause(TableScanner.PageRange range) {
+        return WHERE.formatted(range.table(), where);
     }
 
-    /** The parameters of {@link #from}. */
-    Object[] parameters(Connection connection, Sweep.Stretch stretch, Duration overdue, InHand but)
+    /** The parameters of {@link #fromClause}. */
+    Object[] parameters(Connection connection, TableScanner.PageRange range, Duration overdue, InFlightRows inFlight)
             throws SQLException {
-        List<Object> all = new ArrayList<>(List.of(stretch.after(), stretch.before()));
-        all.addAll(of);
-        all.addAll(Collections.nCopies(LIMITS, overdue.toMillis()));
-        all.add(connection.createArrayOf("text", but.keys().toArray()));
-        all.add(connection.createArrayOf("uuid", but.ids().toArray()));
+        List<Object> all = new ArrayList<>(List.of(range.after(), range.before()));
+        all.addAll(filterParameters);
+        all.addAll(Collections.nCopies(CUTOFF_PARAMETERS, overdue.toMillis()));
+        all.add(connection.createArrayOf("text", inFlight.keys().toArray()));
+        all.add(connection.createArrayOf("uuid", inFlight.ids().toArray()));
         return all.toArray();
     }
 }

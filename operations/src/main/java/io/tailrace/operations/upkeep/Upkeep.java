@@ -1,7 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.Failures;
+import io.tailrace.broker.FailureKinds;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -9,7 +9,7 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.OperationFailed;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,21 +39,21 @@ public final class Upkeep implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
     /** The delay after an outage, lock conflict or timeout. */
-    private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-    private static final Set<FailureKind> MAY_END_SOON =
-            EnumSet.of(FailureKind.PASSING, FailureKind.CONFLICT, FailureKind.TIMEOUT);
+    private static final Set<FailureKind> TRANSIENT_FAILURES =
+            EnumSet.of(FailureKind.TRANSIENT, FailureKind.CONFLICT, FailureKind.TIMEOUT);
 
-    private static final Duration LEAVE = Duration.ofSeconds(1);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(1);
 
     private final String source;
     private final Rhythm rhythm;
-    private final Duty duty;
+    private final UpkeepLock lock;
     private final UpkeepMetrics metrics;
-    private final List<Reconciler> reconcilers = new ArrayList<>();
-    private final Retention retention;
+    private final List<LostRowReconciler> reconcilers = new ArrayList<>();
+    private final RetentionJob retention;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Waiting waiting = Waiting.unless(stopping);
+    private final StoppableSleep sleeper = StoppableSleep.stoppedBy(stopping);
     private final Thread thread;
 
     // Accessed only by the upkeep thread.
@@ -61,7 +61,7 @@ public final class Upkeep implements Part {
     private final Set<Job> failing = EnumSet.noneOf(Job.class);
 
     private volatile State state = State.NEW;
-    private volatile boolean onDuty;
+    private volatile boolean active;
 
     /** Uses the default schedule. Opens no connection before {@link #start}. */
     public Upkeep(TailraceConfig config, MeterRegistry registry, InstantSource clock) {
@@ -76,15 +76,15 @@ public final class Upkeep implements Part {
     public Upkeep(TailraceConfig config, Rhythm rhythm, MeterRegistry registry, InstantSource clock) {
         this.source = config.source().name();
         this.rhythm = rhythm;
-        this.duty = new Duty(config.source(), shorter(rhythm.every(), rhythm.everyRetention()));
-        List<String> everyX = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
-        everyX.addAll(config.subscriptionNames());
-        this.metrics = new UpkeepMetrics(registry, source, everyX, () -> onDuty);
-        reconcilers.add(new Reconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
+        this.lock = new UpkeepLock(config.source(), min(rhythm.every(), rhythm.everyRetention()));
+        List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
+        channels.addAll(config.subscriptionNames());
+        this.metrics = new UpkeepMetrics(registry, source, channels, () -> active);
+        reconcilers.add(new LostRowReconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
         for (String subscription : config.subscriptionNames()) {
-            reconcilers.add(new Reconciler(config, subscription, rhythm.overdue(), metrics, clock));
+            reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
-        this.retention = new Retention(config, metrics, clock);
+        this.retention = new RetentionJob(config, metrics, clock);
         this.thread = new Thread(this::run, "tailrace-upkeep-" + source);
         this.thread.setDaemon(true);
     }
@@ -112,17 +112,17 @@ public final class Upkeep implements Part {
     public void close() {
         stopping.countDown();
         synchronized (this) {
-            boolean ran = state == State.READY;
+            boolean wasStarted = state == State.READY;
             state = State.STOPPED;
-            if (!ran) {
+            if (!wasStarted) {
                 return;
             }
         }
         try {
-            thread.join(LEAVE.toMillis());
+            thread.join(JOIN_TIMEOUT.toMillis());
             // The thread may be blocked on a server. The next pass of any instance repeats its work.
             thread.interrupt();
-            thread.join(LEAVE.toMillis());
+            thread.join(JOIN_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -132,106 +132,108 @@ public final class Upkeep implements Part {
         long now = System.nanoTime();
         dueNanos.put(Job.RECONCILE, now + rhythm.first().toNanos());
         dueNanos.put(Job.RETENTION, now + rhythm.firstRetention().toNanos());
-        try (duty) {
-            while (waiting.forTime(untilNext())) {
+        try (lock) {
+            while (sleeper.sleep(untilNext())) {
                 for (Job job : Job.values()) {
-                    if (left(job) <= 0) {
-                        attempt(job);
+                    if (nanosUntilDue(job) <= 0) {
+                        runJob(job);
                     }
                 }
             }
         } finally {
-            onDuty = false;
+            active = false;
         }
     }
 
-    private long left(Job job) {
+    private long nanosUntilDue(Job job) {
         return dueNanos.getOrDefault(job, 0L) - System.nanoTime();
     }
 
     private Duration untilNext() {
-        long nanos = Math.min(left(Job.RECONCILE), left(Job.RETENTION));
+        long nanos = Math.min(nanosUntilDue(Job.RECONCILE), nanosUntilDue(Job.RETENTION));
         return Duration.ofNanos(Math.max(0, nanos)).plusMillis(1);
     }
 
-    private void attempt(Job job) {
-        Duration again = job == Job.RECONCILE ? rhythm.every() : rhythm.everyRetention();
-        long begun = System.nanoTime();
+    private void runJob(Job job) {
+        Duration delay = job == Job.RECONCILE ? rhythm.every() : rhythm.everyRetention();
+        long startNanos = System.nanoTime();
         try {
-            Optional<Connection> session = duty.take();
+            Optional<Connection> session = lock.tryAcquire();
             if (session.isPresent()) {
-                if (!onDuty) {
+                if (!active) {
                     LOG.info("Acquired the upkeep lock; this instance now runs upkeep: source={}", source);
                 }
-                onDuty = true;
-                pass(job, session.get());
-                metrics.took(job, Duration.ofNanos(System.nanoTime() - begun));
+                active = true;
+                runPass(job, session.get());
+                metrics.recordDuration(job, Duration.ofNanos(System.nanoTime() - startNanos));
             } else {
-                offDuty();
+                deactivate();
                 // The lock holder may stop at any time, so retry the rarer job at the shorter interval too.
-                again = shorter(again, rhythm.every());
+                delay = min(delay, rhythm.every());
             }
             if (failing.remove(job)) {
                 LOG.info("Upkeep job recovered: source={} job={}", source, job.text());
             }
-        } catch (SQLException | KafkaException | OperationFailed outage) {
-            again = failed(job, again, outage);
+        } catch (SQLException | KafkaException | OperationFailedException e) {
+            delay = handleFailure(job, delay, e);
         } catch (RuntimeException bug) {
             LOG.error("Unexpected error in upkeep job; it will be retried: source={} job={}", source, job.text(), bug);
-            again = failed(job, again, bug);
+            delay = handleFailure(job, delay, bug);
         }
-        dueNanos.put(job, System.nanoTime() + again.toNanos());
+        dueNanos.put(job, System.nanoTime() + delay.toNanos());
     }
 
-    private void pass(Job job, Connection session) throws SQLException {
+    private void runPass(Job job, Connection session) throws SQLException {
         switch (job) {
             case RECONCILE -> {
-                for (Reconciler each : reconcilers) {
-                    each.pass(session, waiting);
+                for (LostRowReconciler each : reconcilers) {
+                    each.runPass(session, sleeper);
                 }
             }
-            case RETENTION -> retention.pass(session, waiting);
+            case RETENTION -> retention.runPass(session, sleeper);
         }
     }
 
-    private void offDuty() {
-        onDuty = false;
-        metrics.offDuty();
+    private void deactivate() {
+        active = false;
+        metrics.resetGauges();
     }
 
-    private Duration failed(Job job, Duration again, Exception why) {
-        metrics.failed(job);
+    private Duration handleFailure(Job job, Duration delay, Exception error) {
+        metrics.recordFailure(job);
         // After a retention failure the overdue gauges stay valid, as long as this instance holds the lock.
-        if (job == Job.RECONCILE || !duty.isHeld()) {
-            duty.close();
-            offDuty();
+        if (job == Job.RECONCILE || !lock.isHeld()) {
+            lock.close();
+            deactivate();
         }
         if (failing.add(job) && stopping.getCount() > 0) {
             LOG.warn(
                     "Upkeep job failed and will be retried: source={} job={} {}",
                     source,
                     job.text(),
-                    describe(why) + KafkaErrors.advice(why));
+                    describe(error) + KafkaErrors.advice(error));
         }
-        return afterFailure(again, why);
+        return retryDelay(delay, error);
     }
 
     /** An undefined column (42703) or table (42P01) means that the schema is older than this release. */
-    static String describe(Exception why) {
-        boolean isOldSchema = why instanceof SQLException sql
+    static String describe(Exception error) {
+        boolean isOldSchema = error instanceof SQLException sql
                 && ("42703".equals(sql.getSQLState()) || "42P01".equals(sql.getSQLState()));
-        return isOldSchema ? "the schema is too old, run tailrace db migrate: " + why : why.toString();
+        return isOldSchema ? "the schema is too old, run tailrace db migrate: " + error : error.toString();
     }
 
     /**
      * Retries early only after transient failures. Repeating a full scan every minute would not fix a missing
      * privilege.
      */
-    static Duration afterFailure(Duration usual, Exception why) {
-        return Failures.kindOf(why).filter(MAY_END_SOON::contains).isPresent() ? shorter(usual, AFTER_FAILURE) : usual;
+    static Duration retryDelay(Duration interval, Exception error) {
+        return FailureKinds.kindOf(error).filter(TRANSIENT_FAILURES::contains).isPresent()
+                ? min(interval, RETRY_DELAY)
+                : interval;
     }
 
-    private static Duration shorter(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 }

@@ -34,86 +34,91 @@ public final class UpkeepMetrics {
     }
 
     private final MeterRegistry registry;
-    private final Tags own;
-    private final Counter woken;
+    private final Tags tags;
+    private final Counter dispatched;
     private final Counter announced;
 
     /** The latest result by channel; empty before the first check. */
-    private final Map<String, Looked> looked = new ConcurrentHashMap<>();
+    private final Map<String, CheckResult> results = new ConcurrentHashMap<>();
 
-    private record Looked(Seen seen, boolean isLag) {}
+    private record CheckResult(OverdueCounts counts, boolean isLag) {}
 
-    UpkeepMetrics(MeterRegistry registry, String source, List<String> everyX, BooleanSupplier onDuty) {
+    UpkeepMetrics(MeterRegistry registry, String source, List<String> channels, BooleanSupplier active) {
         this.registry = registry;
-        this.own = Tags.of("source", source);
-        gauge("on.duty", "1 on the active instance", null, () -> onDuty.getAsBoolean() ? 1 : 0);
-        gauge("overdue.rows", "Rows that are overdue", null, () -> all(Seen::rows));
-        gauge("oldest.overdue.age", "Longest delay of an overdue row", "seconds", () -> all(Seen::oldestSeconds));
+        this.tags = Tags.of("source", source);
+        gauge("on.duty", "1 on the active instance", null, () -> active.getAsBoolean() ? 1 : 0);
+        gauge("overdue.rows", "Rows that are overdue", null, () -> aggregate(OverdueCounts::rows));
+        gauge(
+                "oldest.overdue.age",
+                "Longest delay of an overdue row",
+                "seconds",
+                () -> aggregate(OverdueCounts::oldestSeconds));
         gauge("lagging", "1 if lag explains the overdue rows", null, this::lagging);
-        this.woken = counter("woken.rows", "Rows dispatched again", own);
-        this.announced = counter("announced.rows", "Dead letters requested again", own);
+        this.dispatched = counter("woken.rows", "Rows dispatched again", tags);
+        this.announced = counter("announced.rows", "Dead letters requested again", tags);
         for (Job job : Job.values()) {
             failures(job);
             timer(job);
         }
-        everyX.forEach(x -> expired(x, 0));
+        channels.forEach(channel -> recordExpired(channel, 0));
     }
 
-    private double all(ToDoubleFunction<Seen> what) {
-        return looked.values().stream()
-                .map(Looked::seen)
-                .reduce(Seen::plus)
-                .map(what::applyAsDouble)
+    private double aggregate(ToDoubleFunction<OverdueCounts> field) {
+        return results.values().stream()
+                .map(CheckResult::counts)
+                .reduce(OverdueCounts::plus)
+                .map(field::applyAsDouble)
                 .orElse(Double.NaN);
     }
 
     private double lagging() {
-        return looked.isEmpty() ? Double.NaN : looked.values().stream().anyMatch(Looked::isLag) ? 1 : 0;
+        return results.isEmpty() ? Double.NaN : results.values().stream().anyMatch(CheckResult::isLag) ? 1 : 0;
     }
 
-    void overdue(String x, Seen seen, boolean lag) {
-        looked.put(x, new Looked(seen, lag));
+    void recordOverdue(String channel, OverdueCounts counts, boolean lag) {
+        results.put(channel, new CheckResult(counts, lag));
     }
 
-    void woken(Seen rows) {
-        woken.increment(rows.pending());
+    void recordDispatched(OverdueCounts rows) {
+        dispatched.increment(rows.pending());
         announced.increment(rows.dead());
     }
 
-    void expired(String x, long letters) {
-        counter("expired.letters", "Expired dead letters", own.and("x", x)).increment(letters);
+    void recordExpired(String channel, long letters) {
+        counter("expired.letters", "Expired dead letters", tags.and("x", channel))
+                .increment(letters);
     }
 
-    void purged(String table, long rows) {
-        counter("purged.rows", "Deleted rows", own.and("table", table)).increment(rows);
+    void recordPurged(String table, long rows) {
+        counter("purged.rows", "Deleted rows", tags.and("table", table)).increment(rows);
     }
 
-    void failed(Job job) {
+    void recordFailure(Job job) {
         failures(job).increment();
     }
 
-    void took(Job job, Duration time) {
+    void recordDuration(Job job, Duration time) {
         timer(job).record(time);
     }
 
     /** Resets the gauges to NaN, because another instance may report them now. */
-    void offDuty() {
-        looked.clear();
+    void resetGauges() {
+        results.clear();
     }
 
     /** Prometheus has a label {@code job} of its own and renames a scraped one; {@code task} keeps its name. */
-    private Tags of(Job job) {
-        return own.and("task", job.text(), "job", job.text());
+    private Tags jobTags(Job job) {
+        return tags.and("task", job.text(), "job", job.text());
     }
 
     private Counter failures(Job job) {
-        return counter("failures", "Failed passes", of(job));
+        return counter("failures", "Failed passes", jobTags(job));
     }
 
     private Timer timer(Job job) {
         return Timer.builder(PREFIX + "pass")
                 .description("Duration of passes")
-                .tags(of(job))
+                .tags(jobTags(job))
                 .register(registry);
     }
 
@@ -128,7 +133,7 @@ public final class UpkeepMetrics {
         Gauge.builder(PREFIX + name, value::getAsDouble)
                 .description(description)
                 .baseUnit(unit)
-                .tags(own)
+                .tags(tags)
                 .strongReference(true)
                 .register(registry);
     }

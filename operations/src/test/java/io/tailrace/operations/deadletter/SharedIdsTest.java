@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.CompactedTopic;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.operations.ParkedRows;
-import io.tailrace.operations.Tables;
-import io.tailrace.operations.deadletter.Replay.Order;
+import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.router.OutboxRouter;
-import io.tailrace.router.deadletter.HiddenLetters;
+import io.tailrace.router.deadletter.HiddenDeadLetterCopier;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -40,57 +40,61 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class SharedIdsTest {
 
-    private static final String ID = Tables.id(1);
-    private static final Order ORDER = new Order("real", "operator", false);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final String ID = TableFixture.id(1);
+    private static final OperatorRequest REQUEST = new OperatorRequest("real", "operator", false);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private Stack stack;
-    private Tables tables;
+    private TableFixture tables;
     private TailraceConfig config;
-    private ParkedRows parked;
-    private DeadLetters letters;
+    private DeadLetterFixture dlq;
+    private DeadLetterAdmin letters;
 
     @BeforeEach
     void topics(Stack stack) throws Exception {
         this.stack = stack;
-        tables = Tables.on(stack);
-        config = ParkedRows.config(
+        tables = TableFixture.on(stack);
+        config = DeadLetterFixture.config(
                 stack.namespace(),
                 stack.bootstrapServers(),
                 "127.0.0.1",
                 stack.postgres().port(),
                 stack.database(),
                 1);
-        parked = new ParkedRows(config);
-        letters = new DeadLetters(config);
+        dlq = new DeadLetterFixture(config);
+        letters = new DeadLetterAdmin(config);
     }
 
     @Test
     void lettersWithSameRowIdAreHandledIndependently() {
         List<String> values = List.of("a", "b", "c", "d", "e");
-        values.forEach(value -> parked.parkAt(EVENTS, ID, config.ceSource(), values.indexOf(value), value));
+        values.forEach(value -> dlq.addAt(EVENTS, ID, config.ceSource(), values.indexOf(value), value));
         assertThat(listed(EVENTS)).isEqualTo(values);
         assertThat(letters.rowIds(EVENTS)).containsExactly(ID);
-        assertThatThrownBy(() -> letters.discard(EVENTS, Set.of(ID), ORDER)).hasMessageContaining("letter id");
-        assertThatThrownBy(() -> letters.skip(EVENTS, Set.of(ID), ORDER)).hasMessageContaining("letter id");
+        assertThatThrownBy(() -> letters.discard(EVENTS, Set.of(ID), REQUEST)).hasMessageContaining("letter id");
+        assertThatThrownBy(() -> letters.skip(EVENTS, Set.of(ID), REQUEST)).hasMessageContaining("letter id");
 
-        letters.replay(EVENTS, only(EVENTS, "a"), ORDER);
-        letters.discard(EVENTS, only(EVENTS, "e"), ORDER);
+        letters.replay(EVENTS, selectByValue(EVENTS, "a"), REQUEST);
+        letters.discard(EVENTS, selectByValue(EVENTS, "e"), REQUEST);
         assertThat(listed(EVENTS)).containsExactly("b", "c", "d");
 
-        assertThat(new HiddenLetters(config, EVENTS, 0, 3).copy())
+        assertThat(new HiddenDeadLetterCopier(config, EVENTS, 0, 3).copy())
                 .as("in slices")
                 .isEqualTo(3);
         assertThat(compacted(EVENTS)).containsExactlyInAnyOrder("b", "c", "d");
         try (Admin admin = stack.admin()) {
             // Letters expire only where it is known that no key stops at them.
-            new TopicKeeper(admin, stack.bootstrapServers(), true).ensure(RouterTopology.changelogs(config));
+            new TopicProvisioner(admin, stack.bootstrapServers(), true).ensure(RouterTopology.changelogs(config));
         }
-        letters.expire(EVENTS, Selection.ALL, Instant.now().plusSeconds(3600), new Order("dry", "operator", true));
-        letters.expire(EVENTS, only(EVENTS, "c"), Instant.now().plusSeconds(3600), ORDER);
+        letters.expire(
+                EVENTS,
+                DeadLetterFilter.ALL,
+                Instant.now().plusSeconds(3600),
+                new OperatorRequest("dry", "operator", true));
+        letters.expire(EVENTS, selectByValue(EVENTS, "c"), Instant.now().plusSeconds(3600), REQUEST);
         assertThat(listed(EVENTS)).containsExactly("b", "d");
 
-        letters.replay(EVENTS, Selection.ofRows(Set.of(ID)), ORDER);
+        letters.replay(EVENTS, DeadLetterFilter.ofRows(Set.of(ID)), REQUEST);
         assertThat(replayed()).containsExactly("a", "b", "d");
         assertThat(listed(EVENTS)).isEmpty();
         assertThat(compacted(EVENTS)).isEmpty();
@@ -100,9 +104,9 @@ class SharedIdsTest {
     @Tag("ci")
     void routerCopiesHiddenLettersAndTombstonesRemoveOnlyMatchingLetter() throws Exception {
         String topic = config.topicNames().deadLetters(COMMANDS);
-        parked.parkAt(COMMANDS, ID, "shop/north", 1, "outdated");
-        parked.parkAt(COMMANDS, ID, "shop/north", 2, "north");
-        parked.parkAt(COMMANDS, ID, "shop/south", 1, "south");
+        dlq.addAt(COMMANDS, ID, "shop/north", 1, "outdated");
+        dlq.addAt(COMMANDS, ID, "shop/north", 2, "north");
+        dlq.addAt(COMMANDS, ID, "shop/south", 1, "south");
         try (Part router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                 Admin admin = stack.admin()) {
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
@@ -113,7 +117,7 @@ class SharedIdsTest {
                     .all()
                     .get();
             router.start();
-            stack.reader().awaitCount(4, PATIENCE, topic);
+            stack.reader().awaitCount(4, TIMEOUT, topic);
 
             assertThat(admin.describeConfigs(List.of(resource)).all().get().values())
                     .extracting(
@@ -122,18 +126,18 @@ class SharedIdsTest {
         }
         assertThat(compacted(COMMANDS)).containsExactlyInAnyOrder("north", "south");
 
-        parked.parkAt(COMMANDS, ID, "shop/north", 3, null);
+        dlq.addAt(COMMANDS, ID, "shop/north", 3, null);
         assertThat(listed(COMMANDS)).as("after a requeue").containsExactly("south");
-        new HiddenLetters(config, COMMANDS, 0, 10).copy();
+        new HiddenDeadLetterCopier(config, COMMANDS, 0, 10).copy();
         assertThat(compacted(COMMANDS)).containsExactly("south");
 
-        parked.parkAt(COMMANDS, ID, "shop/south", 4, "south again");
-        parked.parkAt(COMMANDS, ID, "shop/north", 4, "north again");
-        parked.write(List.of(new ProducerRecord<>(topic, Bytes.utf8(ID).array(), null)));
+        dlq.addAt(COMMANDS, ID, "shop/south", 4, "south again");
+        dlq.addAt(COMMANDS, ID, "shop/north", 4, "north again");
+        dlq.write(List.of(new ProducerRecord<>(topic, Bytes.utf8(ID).array(), null)));
         assertThat(listed(COMMANDS)).as("after a tombstone of release 0.1.0").containsExactly("south again");
-        new HiddenLetters(config, COMMANDS, 0, 10).copy();
+        new HiddenDeadLetterCopier(config, COMMANDS, 0, 10).copy();
         assertThat(compacted(COMMANDS)).containsExactly("south again");
-        assertThat(new HiddenLetters(config, COMMANDS, 0, 10).copy()).isZero();
+        assertThat(new HiddenDeadLetterCopier(config, COMMANDS, 0, 10).copy()).isZero();
     }
 
     @Test
@@ -142,10 +146,10 @@ class SharedIdsTest {
             stack.execute(
                     "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.order-placed', 'k', '%s')"
                             .formatted(ID, n));
-            parked.capture(ID, Integer.toString(n), "token");
-            parked.parkReference(ID, "omitted", 0, n);
+            dlq.writeRaw(ID, Integer.toString(n), "token");
+            dlq.addRedacted(ID, "omitted", 0, n);
         }
-        letters.replay(EVENTS, Selection.ALL, ORDER);
+        letters.replay(EVENTS, DeadLetterFilter.ALL, REQUEST);
         assertThat(replayed()).containsExactly("0", "1");
     }
 
@@ -153,41 +157,41 @@ class SharedIdsTest {
     void aSharedInboxRowIsCancelledWithItsLastLetter() throws Exception {
         stack.createTopic("billing.dlq", 1);
         stack.createTopic("billing.retry", 1);
-        tables.deadDelivery("billing", 1, "1 hour");
-        parked.parkAt("billing", ID, config.ceSource(), 1, "a");
-        parked.parkAt("billing", ID, config.ceSource(), 2, "b");
-        letters.discard("billing", only("billing", "b"), ORDER);
-        assertThat(tables.ofDelivery(1, "status")).isEqualTo("DEAD");
-        letters.discard("billing", only("billing", "a"), ORDER);
-        assertThat(tables.ofDelivery(1, "status")).isEqualTo("CANCELLED");
+        tables.insertDeadInbox("billing", 1, "1 hour");
+        dlq.addAt("billing", ID, config.ceSource(), 1, "a");
+        dlq.addAt("billing", ID, config.ceSource(), 2, "b");
+        letters.discard("billing", selectByValue("billing", "b"), REQUEST);
+        assertThat(tables.inboxColumn(1, "status")).isEqualTo("DEAD");
+        letters.discard("billing", selectByValue("billing", "a"), REQUEST);
+        assertThat(tables.inboxColumn(1, "status")).isEqualTo("CANCELLED");
     }
 
     @Test
     void discardingAnUnreadableControlRecordDoesNotDiscardItsRow() {
-        parked.parkMalformed(EVENTS, "retry-0@7", "control");
-        assertThat(letters.discard(EVENTS, Set.of("retry-0@7"), ORDER).count(Outcome.CLEARED))
+        dlq.addMalformed(EVENTS, "retry-0@7", "control");
+        assertThat(letters.discard(EVENTS, Set.of("retry-0@7"), REQUEST).count(Outcome.CLEARED))
                 .isEqualTo(1);
         assertThat(stack.reader().read(config.topicNames().retry(EVENTS))).isEmpty();
     }
 
-    private Selection only(String x, String value) {
-        return Selection.ofRows(Set.of(letters.list(x, Selection.ALL).stream()
+    private DeadLetterFilter selectByValue(String channel, String value) {
+        return DeadLetterFilter.ofRows(Set.of(letters.list(channel, DeadLetterFilter.ALL).stream()
                 .filter(letter -> letter.value().utf8().equals(value))
                 .findAny()
                 .orElseThrow()
                 .letterId()));
     }
 
-    private List<String> listed(String x) {
-        return letters.list(x, Selection.ALL).stream()
+    private List<String> listed(String channel) {
+        return letters.list(channel, DeadLetterFilter.ALL).stream()
                 .map(letter -> letter.value().utf8())
                 .toList();
     }
 
     /** Returns the values that survive compaction, which are also those that release 0.1.0 reads. */
-    private List<String> compacted(String x) {
-        return new CompactedTopic(config.kafka(), config.topicNames().deadLetters(x))
-                .read(PATIENCE).values().stream()
+    private List<String> compacted(String channel) {
+        return new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel))
+                .read(TIMEOUT).values().stream()
                         .map(live -> live.value().utf8())
                         .toList();
     }

@@ -18,17 +18,17 @@ class MetricNamesTest {
     void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", List.of("events"), () -> true);
-        metrics.purged("outbox", 0);
+        metrics.recordPurged("outbox", 0);
 
         MetricsReference.assertListed("Upkeep", registry);
-        ReleasedSurface.of("metrics", NAMES).holds(MetricsReference.withLabels(registry));
+        ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
     }
 
     /** Prometheus renames a scraped label {@code job}. */
     @Test
     void passesAndFailuresHaveTheLabelTask() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        new UpkeepMetrics(registry, "shop", List.of("events"), () -> true).purged("outbox", 0);
+        new UpkeepMetrics(registry, "shop", List.of("events"), () -> true).recordPurged("outbox", 0);
 
         assertThat(registry.getMeters())
                 .map(Meter::getId)

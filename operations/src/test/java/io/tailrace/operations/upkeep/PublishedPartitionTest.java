@@ -3,7 +3,7 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.Tables;
+import io.tailrace.operations.TableFixture;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
@@ -19,7 +19,7 @@ class PublishedPartitionTest {
 
     @Test
     void purgesNewPartitionThatAnotherToolPublishes(Stack stack) throws Exception {
-        Tables tables = Tables.on(stack);
+        TableFixture tables = TableFixture.on(stack);
         String role = stack.namespace() + "_cleaner";
         stack.execute("CREATE ROLE " + role);
         try (Connection connection = stack.connect()) {
@@ -30,22 +30,23 @@ class PublishedPartitionTest {
                             tables.config.namespace(), tables.config.source().name()));
             stack.execute(
                     "CREATE TABLE tailrace.later PARTITION OF tailrace.outbox FOR VALUES FROM (MINVALUE) TO (MAXVALUE)");
-            tables.event(1, "8 days");
+            tables.insertEvent(1, "8 days");
             stack.execute(
                     "CREATE PUBLICATION other FOR ALL TABLES",
                     "GRANT USAGE ON SCHEMA tailrace TO " + role,
                     "GRANT SELECT, DELETE ON ALL TABLES IN SCHEMA tailrace TO " + role,
                     "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO " + role);
-            EngineRead.Mark read = new EngineRead.Mark(Long.parseLong(tables.text("SELECT pg_current_xact_id()::xid")));
+            EngineProgress.ReadHorizon read =
+                    new EngineProgress.ReadHorizon(Long.parseLong(tables.query("SELECT pg_current_xact_id()::xid")));
             connection.createStatement().execute("SET ROLE " + role);
 
-            assertThat(DoneRows.ofEvents(TableNames.DEFAULT)
+            assertThat(RowPurger.ofEvents(TableNames.DEFAULT)
                             .delete(
                                     connection,
                                     Duration.ofDays(7),
                                     read,
                                     Set.of(),
-                                    Waiting.unless(new CountDownLatch(1))))
+                                    StoppableSleep.stoppedBy(new CountDownLatch(1))))
                     .isOne();
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);

@@ -1,13 +1,13 @@
 package io.tailrace.operations.upkeep;
 
-import static io.tailrace.operations.Tables.id;
+import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.Tables;
-import io.tailrace.operations.upkeep.EngineRead.Mark;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.upkeep.EngineProgress.ReadHorizon;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -22,28 +22,28 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class RecoverableRowsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Waiting WAITING = Waiting.unless(new CountDownLatch(1));
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final StoppableSleep SLEEPER = StoppableSleep.stoppedBy(new CountDownLatch(1));
 
     @Test
     void eventAgeCountsFromInsertTime(Stack stack) throws Exception {
-        Tables tables = Tables.on(stack);
+        TableFixture tables = TableFixture.on(stack);
         String insert = "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES ('%s', 'a.b', '%s')";
         stack.execute(
                 insert.formatted(id(1), "infinity"),
                 "UPDATE tailrace.dated_event SET inserted_at = now() - interval '8 days'",
                 insert.formatted(id(2), "2000-01-01"));
         try (Connection upkeep = stack.connect();
-                Tables.Reading engine = tables.reading()) {
+                TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
             // An open transaction in another database holds back the snapshot's xmin.
-            await().atMost(PATIENCE).untilAsserted(() -> {
-                Mark read = new EngineRead(tables.config.slot())
-                        .all(upkeep, PATIENCE, WAITING)
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                ReadHorizon read = new EngineProgress(tables.config.slot())
+                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
                         .orElseThrow();
-                DoneRows.ofEvents(TableNames.DEFAULT).delete(upkeep, Duration.ofDays(7), read, Set.of(), WAITING);
+                RowPurger.ofEvents(TableNames.DEFAULT).delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER);
                 assertThat(tables.rows()).containsExactly(2);
             });
-            DoneRows.deleteInsertTimes(upkeep, TableNames.DEFAULT, WAITING);
+            RowPurger.deleteInsertTimes(upkeep, TableNames.DEFAULT, SLEEPER);
             try (ResultSet left = upkeep.createStatement()
                     .executeQuery("SELECT string_agg(id::text, ',') FROM tailrace.dated_event")) {
                 left.next();
@@ -54,11 +54,11 @@ class RecoverableRowsTest {
 
     @Test
     void slotCreatedDuringWaitDoesNotCountAsConfirmation(Stack stack) throws Exception {
-        Tables tables = Tables.on(stack);
+        TableFixture tables = TableFixture.on(stack);
         String slot = tables.config.slot();
         stack.execute("SELECT pg_drop_replication_slot('" + slot + "')");
         AtomicBoolean created = new AtomicBoolean();
-        Waiting recovering = time -> {
+        StoppableSleep recovering = time -> {
             if (created.getAndSet(true)) {
                 return false;
             }
@@ -67,7 +67,7 @@ class RecoverableRowsTest {
             return true;
         };
         try (Connection upkeep = stack.connect()) {
-            assertThat(new EngineRead(slot).allConfirmedTwice(upkeep, PATIENCE, recovering))
+            assertThat(new EngineProgress(slot).awaitConfirmedTwice(upkeep, TIMEOUT, recovering))
                     .isEmpty();
         }
     }

@@ -2,7 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.operations.OperationFailed;
+import io.tailrace.operations.OperationFailedException;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -15,17 +15,16 @@ class UpkeepTest {
 
     @Test
     void retriesEarlyOnlyAfterTransientFailures() {
-        assertThat(Upkeep.afterFailure(DAY, new SQLException("gone", "08006"))).isEqualTo(MINUTE);
-        assertThat(Upkeep.afterFailure(DAY, new SQLException("locked", "55P03")))
+        assertThat(Upkeep.retryDelay(DAY, new SQLException("gone", "08006"))).isEqualTo(MINUTE);
+        assertThat(Upkeep.retryDelay(DAY, new SQLException("locked", "55P03"))).isEqualTo(MINUTE);
+        assertThat(Upkeep.retryDelay(DAY, new SQLException("slow", "57014"))).isEqualTo(MINUTE);
+        assertThat(Upkeep.retryDelay(DAY, new OperationFailedException("reading", new TimeoutException("slow"))))
                 .isEqualTo(MINUTE);
-        assertThat(Upkeep.afterFailure(DAY, new SQLException("slow", "57014"))).isEqualTo(MINUTE);
-        assertThat(Upkeep.afterFailure(DAY, new OperationFailed("reading", new TimeoutException("slow"))))
-                .isEqualTo(MINUTE);
-        assertThat(Upkeep.afterFailure(Duration.ofSeconds(5), new SQLException("gone", "08006")))
+        assertThat(Upkeep.retryDelay(Duration.ofSeconds(5), new SQLException("gone", "08006")))
                 .isEqualTo(Duration.ofSeconds(5));
-        assertThat(Upkeep.afterFailure(DAY, new SQLException("permission denied", "42501")))
+        assertThat(Upkeep.retryDelay(DAY, new SQLException("permission denied", "42501")))
                 .isEqualTo(DAY);
-        assertThat(Upkeep.afterFailure(DAY, new IllegalStateException("a bug"))).isEqualTo(DAY);
+        assertThat(Upkeep.retryDelay(DAY, new IllegalStateException("a bug"))).isEqualTo(DAY);
     }
 
     @Test

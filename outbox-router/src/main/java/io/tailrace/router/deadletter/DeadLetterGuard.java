@@ -1,7 +1,7 @@
 package io.tailrace.router.deadletter;
 
-import io.tailrace.broker.Ask;
-import io.tailrace.broker.Clients;
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
@@ -86,37 +86,40 @@ public final class DeadLetterGuard implements AutoCloseable {
         try {
             long pauseMs = 0;
             while (!closing.await(pauseMs, TimeUnit.MILLISECONDS)) {
-                long begun = System.nanoTime();
-                attempt("connecting to Kafka", this::pass);
-                long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+                long startNanos = System.nanoTime();
+                attempt("connecting to Kafka", this::checkAllTopics);
+                long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs));
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Checks every topic once. A failure is logged, and does not affect other topics. */
-    public void pass() {
+    public void checkAllTopics() {
         List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
         channels.addAll(config.subscriptionNames());
-        Admin admin = Clients.admin(config.kafka());
+        Admin admin = KafkaClients.admin(config.kafka());
         try {
-            channels.forEach(x -> protect(admin, x, config.topicNames().deadLetters(x)));
+            channels.forEach(
+                    channel -> protect(admin, channel, config.topicNames().deadLetters(channel)));
         } finally {
             admin.close(Duration.ZERO);
         }
     }
 
-    private void protect(Admin admin, String x, String topic) {
+    private void protect(Admin admin, String channel, String topic) {
         attempt(
                 "setting %s=%s on %s".formatted(LAG, TopicSpec.COMPACTION_LAG_MS, topic),
                 () -> delayCompaction(admin, topic));
         Map<TopicPartition, Long> ends = new HashMap<>();
         attempt(
                 "reading " + topic,
-                () -> ends.putAll(Ask.offsets(admin, Ask.partitions(admin, List.of(topic)), OffsetSpec.latest())));
-        ends.forEach((partition, end) -> attempt("copying letters in " + partition, () -> check(x, partition, end)));
+                () -> ends.putAll(AdminCalls.listOffsets(
+                        admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest())));
+        ends.forEach(
+                (partition, end) -> attempt("copying letters in " + partition, () -> check(channel, partition, end)));
     }
 
     private void attempt(String step, Runnable work) {
@@ -128,8 +131,8 @@ public final class DeadLetterGuard implements AutoCloseable {
             if (failing.remove(step)) {
                 LOG.info("Dead letter guard has succeeded in {}", step);
             }
-        } catch (UnknownTopicOrPartitionException missing) {
-            LOG.debug("A missing topic has no letters to protect: {}", step, missing);
+        } catch (UnknownTopicOrPartitionException e) {
+            LOG.debug("A missing topic has no letters to protect: {}", step, e);
         } catch (RuntimeException failed) {
             if (!isClosed() && failing.add(step)) {
                 LOG.warn(
@@ -142,9 +145,9 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     private void delayCompaction(Admin admin, String topic) {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        ConfigEntry lag = Objects.requireNonNull(
-                        Ask.await(admin.describeConfigs(List.of(resource)).all())
-                                .get(resource))
+        ConfigEntry lag = Objects.requireNonNull(AdminCalls.await(
+                                admin.describeConfigs(List.of(resource)).all())
+                        .get(resource))
                 .get(LAG);
         if (lag != null && Long.parseLong(lag.value()) >= TopicSpec.COMPACTION_LAG_MS) {
             return;
@@ -154,14 +157,15 @@ public final class DeadLetterGuard implements AutoCloseable {
         }
         AlterConfigOp set = new AlterConfigOp(
                 new ConfigEntry(LAG, Long.toString(TopicSpec.COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
-        Ask.await(admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
+        AdminCalls.await(
+                admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
     }
 
-    private void check(String x, TopicPartition partition, long end) {
+    private void check(String channel, TopicPartition partition, long end) {
         if (end == checked.getOrDefault(partition, 0L)) {
             return;
         }
-        int written = new HiddenLetters(config, x, partition.partition(), MAX_LETTERS).copy();
+        int written = new HiddenDeadLetterCopier(config, channel, partition.partition(), MAX_LETTERS).copy();
         checked.put(partition, end);
         if (written > 0) {
             LOG.info(

@@ -3,7 +3,7 @@ package io.tailrace.router.decode;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.RecordKind;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +22,7 @@ public record RawRecord(
         @Nullable Bytes value,
         Headers headers) {
 
-    public boolean is(Kind kind) {
+    public boolean is(RecordKind kind) {
         return text(HeaderName.KIND).equals(kind.text());
     }
 
@@ -40,8 +40,8 @@ public record RawRecord(
     }
 
     /** Returns a record with the same key, the given headers and no payload. */
-    public RawRecord withoutValue(Headers about) {
-        return new RawRecord(topic, partition, offset, key, null, about);
+    public RawRecord withoutValue(Headers newHeaders) {
+        return new RawRecord(topic, partition, offset, key, null, newHeaders);
     }
 
     /** The size of key, value and headers, as counted toward the lane limits. */

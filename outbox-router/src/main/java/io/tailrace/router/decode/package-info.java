@@ -1,6 +1,6 @@
 /**
  * Validates incoming records, the first step in the router. Every record yields a {@link
- * io.tailrace.router.decode.Decoded} or a {@link io.tailrace.router.decode.Malformed}. This package never throws for
+ * io.tailrace.router.decode.DecodedRecord} or a {@link io.tailrace.router.decode.MalformedRecord}. This package never throws for
  * bad input and does not depend on Kafka.
  */
 @NullMarked

@@ -5,24 +5,24 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.router.decide.Decider;
-import io.tailrace.router.decode.Decoded;
-import io.tailrace.router.decode.Decoder;
-import io.tailrace.router.decode.Malformed;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.deliver.Compose;
-import io.tailrace.router.lane.Change;
-import io.tailrace.router.lane.Heard;
+import io.tailrace.router.decode.RecordDecoder;
+import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
+import io.tailrace.router.lane.LaneEventResult;
 import io.tailrace.router.lane.LaneRow;
-import io.tailrace.router.state.Agenda;
-import io.tailrace.router.state.Due;
+import io.tailrace.router.output.RouterRecords;
+import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.state.DueClock;
-import io.tailrace.router.state.Epochs;
+import io.tailrace.router.state.DueEntry;
+import io.tailrace.router.state.DueIndex;
+import io.tailrace.router.state.SourceEpochs;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -37,52 +37,54 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandFlow {
 
-    private static final Decoder RAW = Decoder.ofRaw(Kind.COMMAND, Kind.CONTROL);
+    private static final RecordDecoder RAW_DECODER = RecordDecoder.ofRaw(RecordKind.COMMAND, RecordKind.CONTROL);
 
-    private static final Decoder CARRIED = Decoder.ofReturned(Kind.COMMAND);
+    private static final RecordDecoder STORED_DECODER = RecordDecoder.ofReturned(RecordKind.COMMAND);
 
-    private final Surroundings task;
-    private final Subscriptions subscriptions;
+    private final TaskView task;
+    private final SubscriptionFlows subscriptions;
     /** Handles commands after their first stamp. */
     private final SubscriptionFlow subscription;
 
-    private final Parking parking;
-    private final Epochs epochs;
+    private final DeadLetterPlanner deadLetters;
+    private final SourceEpochs epochs;
     private final String dueTopic;
 
-    CommandFlow(Surroundings task, Subscriptions subscriptions) {
+    CommandFlow(TaskView task, SubscriptionFlows subscriptions) {
         this.task = task;
         this.subscriptions = subscriptions;
         this.subscription = subscriptions.serve(Topics.COMMANDS);
-        this.parking = subscription.parking;
-        this.epochs = new Epochs(task.past);
+        this.deadLetters = subscription.deadLetters;
+        this.epochs = new SourceEpochs(task.history);
         this.dueTopic = task.topics.commands();
     }
 
     /** Plans a record of the raw topic: a new command or a control message. */
-    Deed arrived(RawRecord record) {
-        return RAW.decode(record)
+    Plan onRawRecord(RawRecord record) {
+        return RAW_DECODER
+                .decode(record)
                 .match(
-                        decoded -> decoded.kind() == Kind.CONTROL ? change(decoded) : scheduleOrBury(decoded),
-                        this::park);
+                        decoded ->
+                                decoded.kind() == RecordKind.CONTROL ? onControl(decoded) : scheduleOrReject(decoded),
+                        this::onMalformed);
     }
 
-    Deed due(Due.Command command) {
-        return routeOrPark(command.record(), command.at());
+    Plan onDue(DueEntry.Command command) {
+        return dispatchOrReject(command.record(), command.at());
     }
 
     /** Rejects a due command whose dispatch hit a bug. */
-    Deed giveUp(Due.Command command, ErrorTrail bug) {
+    Plan rejectAfterBug(DueEntry.Command command, ErrorDetails bug) {
         RawRecord record = command.record();
         Place seq = record.headers().place(HeaderName.SEQ).orElse(command.seq());
-        return bury(record, seq, Reason.TIMER_ERROR, bug, "timer");
+        return reject(record, seq, Reason.TIMER_ERROR, bug, "timer");
     }
 
-    private Deed scheduleOrBury(Decoded command) {
+    private Plan scheduleOrReject(DecodedRecord command) {
         return task.decider
-                .objectionTo(command)
-                .map(problem -> ErrorTrail.of(Reason.NAME_INVALID.text(), problem))
-                .map(error -> bury(command.record(), command.seq(), Reason.NAME_INVALID, error, Decider.STAGE))
+                .validateCommandName(command)
+                .map(problem -> ErrorDetails.of(Reason.NAME_INVALID.text(), problem))
+                .map(error -> reject(command.record(), command.seq(), Reason.NAME_INVALID, error, RoutingDecider.STAGE))
                 .orElseGet(() -> schedule(command, command.record(), command.notBefore(), false));
     }
 
@@ -93,51 +95,52 @@ final class CommandFlow {
      *
      * @param isChange whether an existing row was changed; its scheduled entry is then replaced or removed
      */
-    private Deed schedule(Decoded command, RawRecord record, long at, boolean isChange) {
+    private Plan schedule(DecodedRecord command, RawRecord record, long at, boolean isChange) {
         long now = task.now();
-        DueClock clock = task.agenda.clock();
+        DueClock clock = task.dueIndex.clock();
         long committed = committedAt(record, now);
         boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
-        boolean isAtOnce = isDue && !task.agenda.isDue(clock.limit(now));
-        if (isAtOnce && !isChange) {
-            return routeOrPark(record, at);
+        boolean isImmediate = isDue && !task.dueIndex.isDue(clock.limit(now));
+        if (isImmediate && !isChange) {
+            return dispatchOrReject(record, at);
         }
         long position = isDue ? clock.queuePosition(committed, now) : at;
-        Due.Command wanted = new Due.Command(position, command.seq(), command.turn(), command.rowId(), record);
+        DueEntry.Command entry =
+                new DueEntry.Command(position, command.seq(), command.revision(), command.rowId(), record);
         // Dispatch an overdue row even if a higher revision is scheduled: a failover may have lost that revision.
-        boolean isOverdue = isChange && command.act().equals("wake");
-        if (!isOverdue && task.agenda.covers(wanted, isChange)) {
-            return Deed.NONE;
+        boolean isOverdue = isChange && command.action().equals("wake");
+        if (!isOverdue && task.dueIndex.isRedundant(entry, isChange)) {
+            return Plan.NONE;
         }
-        if (isAtOnce) {
-            return routeOrPark(record, at).then(forget(command));
+        if (isImmediate) {
+            return dispatchOrReject(record, at).then(unschedule(command));
         }
-        Deed add = Deed.run(() -> task.agenda.add(wanted));
+        Plan add = Plan.run(() -> task.dueIndex.add(entry));
         if (at <= now) {
-            return add.then(isDue ? () -> clock.queued(position) : () -> clock.catchUp(committed, now));
+            return add.then(isDue ? () -> clock.onQueued(position) : () -> clock.catchUp(committed, now));
         }
-        return at == Agenda.NOTHING_DUE ? Deed.run(forget(command)) : add;
+        return at == DueIndex.NOTHING_DUE ? Plan.run(unschedule(command)) : add;
     }
 
     /** The commit time of a raw record, rounded up as run_at is. */
-    static long committedAt(RawRecord record, long otherwise) {
-        return CommitTime.of(record.headers()).orElse(otherwise) + 1;
+    static long committedAt(RawRecord record, long fallback) {
+        return CommitTime.of(record.headers()).orElse(fallback) + 1;
     }
 
-    private Runnable forget(Decoded command) {
-        return () -> task.agenda.forget(command.source(), command.rowId());
+    private Runnable unschedule(DecodedRecord command) {
+        return () -> task.dueIndex.removeCommand(command.source(), command.rowId());
     }
 
-    private Deed routeOrPark(RawRecord record, long dueAt) {
-        return CARRIED.decode(record).match(command -> route(command, dueAt), this::park);
+    private Plan dispatchOrReject(RawRecord record, long dueAt) {
+        return STORED_DECODER.decode(record).match(command -> dispatch(command, dueAt), this::onMalformed);
     }
 
     /** Executors take the epoch of a place from the seq. With an older epoch the command would overtake waiting rows. */
-    private Deed route(Decoded command, long dueAt) {
+    private Plan dispatch(DecodedRecord command, long dueAt) {
         Place seq = epochs.current(command.source(), command.seq());
-        return Deed.send(Compose.due(command, seq, dueTopic), () -> {
-            epochs.dispatched(command.source(), seq);
-            task.metrics.due(Topics.COMMANDS, lateness(dueAt));
+        return Plan.send(RouterRecords.dueCommand(command, seq, dueTopic), () -> {
+            epochs.recordDispatch(command.source(), seq);
+            task.metrics.recordDueCommand(Topics.COMMANDS, lateness(dueAt));
         });
     }
 
@@ -147,28 +150,28 @@ final class CommandFlow {
         return wasScheduled ? Duration.ofMillis(Math.max(0, task.now() - dueAt)) : Duration.ZERO;
     }
 
-    private Deed change(Decoded control) {
+    private Plan onControl(DecodedRecord control) {
         Optional<Place> place = control.place();
-        return switch (control.act()) {
+        return switch (control.action()) {
             // The row's status already prevents a run. On a lane, dispatch it now to unblock the key. Otherwise no
             // executor will see it again, so request the scrubbing of its secrets here.
             case "cancel" ->
-                place.map(at -> cancelled(control, at))
-                        .orElseGet(() -> checkingStop(
+                place.map(at -> cancel(control, at))
+                        .orElseGet(() -> withStopCheck(
                                 control,
-                                task.rules
-                                        .redaction()
-                                        .cancelNote(control)
-                                        .map(Deed::send)
-                                        .orElse(Deed.NONE)))
-                        .then(forget(control));
-            case "reschedule", "run-now" -> retime(control, LaneEvent.Kind.RETIMED, control.notBefore());
+                                task.policies
+                                        .redactor()
+                                        .commandScrubRequest(control)
+                                        .map(Plan::send)
+                                        .orElse(Plan.NONE)))
+                        .then(unschedule(control));
+            case "reschedule", "run-now" -> reschedule(control, LaneEvent.Kind.RESCHEDULED, control.notBefore());
             // The row is overdue in its table and appears to be lost.
-            case "wake" -> woken(control);
-            case "requeue" -> requeue(control);
-            case "skip" -> place.map(at -> skipped(control, at)).orElse(Deed.NONE);
-            case "run-event-now" -> runEvent(control);
-            default -> parking.unknown(control);
+            case "wake" -> dispatchOverdue(control);
+            case "requeue" -> replay(control);
+            case "skip" -> place.map(at -> skip(control, at)).orElse(Plan.NONE);
+            case "run-event-now" -> resumeEvent(control);
+            default -> deadLetters.planUnknownAction(control);
         };
     }
 
@@ -176,50 +179,51 @@ final class CommandFlow {
      * Reschedules a row on its lane, or replaces its index entry if it has no place. If the old entry was already
      * dispatched, the table lets only one of the two run.
      */
-    private Deed retime(Decoded control, LaneEvent.Kind kind, long at) {
+    private Plan reschedule(DecodedRecord control, LaneEvent.Kind kind, long at) {
         return control.place()
-                .map(place -> tellLane(control, kind, place, at))
-                .orElseGet(() -> schedule(control, Compose.carrier(control, at), at, true))
-                .then(() -> task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.turn()));
+                .map(place -> updateLane(control, kind, place, at))
+                .orElseGet(() -> schedule(control, RouterRecords.asCommand(control, at), at, true))
+                .then(() ->
+                        task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.revision()));
     }
 
     /** Also handles stopped rows: discarding a dead letter cancels its command. */
-    private Deed cancelled(Decoded control, Place at) {
-        return subscription.isHalted(control, at)
-                ? tellLane(control, LaneEvent.Kind.SKIPPED, at, 0)
-                        .then(() -> subscription.finish(control, control.turn()))
-                : tellLane(control, LaneEvent.Kind.HURRIED, at, 0);
+    private Plan cancel(DecodedRecord control, Place at) {
+        return subscription.isStopped(control, at)
+                ? updateLane(control, LaneEvent.Kind.SKIPPED, at, 0)
+                        .then(() -> subscription.markFinished(control, control.revision()))
+                : updateLane(control, LaneEvent.Kind.EXPEDITED, at, 0);
     }
 
     /**
      * A skip raises the row's revision. If the row is not yet stopped here, it is dispatched at that revision and the
      * reply decides.
      */
-    private Deed skipped(Decoded control, Place at) {
-        LaneEvent.Kind kind = subscription.isHalted(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RETIMED;
-        return tellLane(control, kind, at, 0).then(() -> subscription.finish(control, control.turn() - 1));
+    private Plan skip(DecodedRecord control, Place at) {
+        LaneEvent.Kind kind = subscription.isStopped(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RESCHEDULED;
+        return updateLane(control, kind, at, 0).then(() -> subscription.markFinished(control, control.revision() - 1));
     }
 
-    private Deed woken(Decoded control) {
-        return checkingStop(
-                control, retime(control, LaneEvent.Kind.WOKEN, 0).then(() -> subscription.checkHead(control)));
+    private Plan dispatchOverdue(DecodedRecord control) {
+        return withStopCheck(
+                control, reschedule(control, LaneEvent.Kind.OVERDUE, 0).then(() -> subscription.checkHead(control)));
     }
 
     /** If the key is stopped, also has an executor recheck the stopped row: a failover may have lost its DEAD stamp. */
-    private Deed checkingStop(Decoded control, Deed deed) {
+    private Plan withStopCheck(DecodedRecord control, Plan plan) {
         // A row without a place comes after all rows of its lane.
-        return deed.and(subscription.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
+        return plan.and(subscription.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
     }
 
     /**
      * Resumes a paused event. Its lane is in this task, because both topics are partitioned by the ordering key. If the
      * subscription is no longer configured, the event waits until it is.
      */
-    private Deed runEvent(Decoded control) {
-        SubscriptionFlow flow = subscriptions.served(control.record().text(HeaderName.SUBSCRIPTION));
+    private Plan resumeEvent(DecodedRecord control) {
+        SubscriptionFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
         return flow == null || flow == subscription
-                ? Deed.NONE
-                : control.place().map(place -> flow.resume(control, place)).orElse(Deed.NONE);
+                ? Plan.NONE
+                : control.place().map(place -> flow.resume(control, place)).orElse(Plan.NONE);
     }
 
     /**
@@ -228,51 +232,55 @@ final class CommandFlow {
      * <p>An executor's reply can overtake the control message. The row is then already on its lane at this revision,
      * but its dead letter must still be deleted.
      */
-    private Deed requeue(Decoded control) {
+    private Plan replay(DecodedRecord control) {
         Optional<Place> place = control.place();
         if (place.isEmpty()) {
-            return schedule(control, Compose.carrier(control, 0), 0, true).and(parking.tombstone(control));
+            return schedule(control, RouterRecords.asCommand(control, 0), 0, true)
+                    .and(deadLetters.planTombstone(control));
         }
-        Change change = hear(control, LaneEvent.Kind.REPLAYED, place.get(), 0);
-        LaneRow known = subscription.stored(control, place.get());
-        boolean executorWasFaster = known != null
-                && known.state() != RowState.HALTED
-                && known.standing().turn() == control.turn()
-                && !known.record().is(Kind.REPLAY);
-        boolean isNews = change.heard() == Heard.CHANGED || executorWasFaster;
-        return subscription.settle(change).and(isNews ? parking.tombstone(control) : Deed.NONE);
+        LaneChange change = prepareChange(control, LaneEvent.Kind.REPLAYED, place.get(), 0);
+        LaneRow stored = subscription.storedRow(control, place.get());
+        boolean executorWasFaster = stored != null
+                && stored.state() != RowState.STOPPED
+                && stored.status().revision() == control.revision()
+                && !stored.record().is(RecordKind.REPLAY);
+        boolean deletesDeadLetter = change.result() == LaneEventResult.CHANGED || executorWasFaster;
+        return subscription
+                .planLaneUpdate(change)
+                .and(deletesDeadLetter ? deadLetters.planTombstone(control) : Plan.NONE);
     }
 
-    private Deed tellLane(Decoded control, LaneEvent.Kind kind, Place place, long at) {
-        return subscription.settle(hear(control, kind, place, at));
+    private Plan updateLane(DecodedRecord control, LaneEvent.Kind kind, Place place, long at) {
+        return subscription.planLaneUpdate(prepareChange(control, kind, place, at));
     }
 
-    private Change hear(Decoded control, LaneEvent.Kind kind, Place place, long at) {
+    private LaneChange prepareChange(DecodedRecord control, LaneEvent.Kind kind, Place place, long at) {
         RawRecord record = control.record();
         Headers.Builder headers = record.headers().toBuilder();
         if (kind == LaneEvent.Kind.REPLAYED) {
-            headers.put(HeaderName.KIND, Kind.REPLAY.text());
+            headers.put(HeaderName.KIND, RecordKind.REPLAY.text());
         }
         headers.put(HeaderName.SEQ, control.seq().text()).put(HeaderName.PAYLOAD, "omitted");
-        LaneEvent event = new LaneEvent(kind, place, control.turn(), at, 0, 0, record.with(headers.build()));
-        return task.lanes.hear(subscription.laneOf(control), event, task.now());
+        LaneEvent event = new LaneEvent(kind, place, control.revision(), at, 0, 0, record.with(headers.build()));
+        return task.lanes.prepare(subscription.laneOf(control), event, task.now());
     }
 
     /**
      * Has an executor stamp a malformed command DEAD. Other records, and commands without an id, become dead letters
      * directly.
      */
-    Deed park(Malformed malformed) {
+    Plan onMalformed(MalformedRecord malformed) {
         RawRecord record = malformed.record();
-        if (record.is(Kind.CONTROL)) {
-            return parking.unreadable(malformed);
+        if (record.is(RecordKind.CONTROL)) {
+            return deadLetters.planUnreadable(malformed);
         }
-        return record.is(Kind.COMMAND) && record.has(HeaderName.CE_ID)
-                ? bury(record, malformed.seq(), malformed.reason(), malformed.error(), malformed.stage())
-                : parking.letter(malformed, 1);
+        return record.is(RecordKind.COMMAND) && record.has(HeaderName.CE_ID)
+                ? reject(record, malformed.seq(), malformed.reason(), malformed.error(), malformed.stage())
+                : deadLetters.plan(malformed, 1);
     }
 
-    private Deed bury(RawRecord record, @Nullable Place seq, Reason reason, ErrorTrail error, String stage) {
-        return Deed.send(Compose.buried(Compose.dueAsItIs(record, dueTopic, seq), reason, error, stage));
+    private Plan reject(RawRecord record, @Nullable Place seq, Reason reason, ErrorDetails error, String stage) {
+        return Plan.send(
+                RouterRecords.rejection(RouterRecords.undecodedCommand(record, dueTopic, seq), reason, error, stage));
     }
 }

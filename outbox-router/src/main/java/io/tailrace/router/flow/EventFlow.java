@@ -1,28 +1,28 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
-import io.tailrace.contract.OneLine;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Kind;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.router.decide.Decider;
-import io.tailrace.router.decide.Decision;
-import io.tailrace.router.decode.Decoded;
-import io.tailrace.router.decode.Decoder;
-import io.tailrace.router.decode.Malformed;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.deliver.Compose;
-import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.deliver.Verdict;
-import io.tailrace.router.lane.Budget;
+import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;
-import io.tailrace.router.state.Passed;
+import io.tailrace.router.lane.WorkBudget;
+import io.tailrace.router.output.DeadLetterCause;
+import io.tailrace.router.output.OutgoingRecord;
+import io.tailrace.router.output.RouterRecords;
+import io.tailrace.router.routing.RoutingDecider;
+import io.tailrace.router.routing.RoutingDecision;
+import io.tailrace.router.state.LateReplayTracker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,9 +42,9 @@ final class EventFlow extends LaneFlow {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventFlow.class);
 
-    private static final Decoder RAW = Decoder.ofRaw(Kind.EVENT);
-    private static final Decoder RETURNED = Decoder.ofReturned(Kind.REPLAY, Kind.CONTROL);
-    private static final Decoder ON_A_LANE = Decoder.ofReturned(Kind.EVENT, Kind.REPLAY);
+    private static final RecordDecoder RAW_DECODER = RecordDecoder.ofRaw(RecordKind.EVENT);
+    private static final RecordDecoder RETRY_DECODER = RecordDecoder.ofReturned(RecordKind.REPLAY, RecordKind.CONTROL);
+    private static final RecordDecoder STORED_DECODER = RecordDecoder.ofReturned(RecordKind.EVENT, RecordKind.REPLAY);
 
     /**
      * A planned attempt.
@@ -53,148 +53,161 @@ final class EventFlow extends LaneFlow {
      * @param waitsOn the lane on which the row stays; null if the row is finished
      */
     private record Attempt(
-            Deed deed, LaneEvent outcome, @Nullable LaneKey waitsOn) {}
+            Plan plan, LaneEvent outcome, @Nullable LaneKey waitsOn) {}
 
-    private final Passed passed;
+    private final LateReplayTracker lateReplays;
     private final RandomGenerator jitter;
 
-    EventFlow(Surroundings task) {
+    EventFlow(TaskView task) {
         super(Topics.EVENTS, task);
-        this.passed = new Passed(task.past);
+        this.lateReplays = new LateReplayTracker(task.history);
         // Seeded by the clock, so that a run on a simulated clock can be repeated.
         this.jitter = new SplittableRandom(task.now());
     }
 
-    Deed arrived(RawRecord record) {
-        return RAW.decode(record).match(event -> admit(event, LaneEvent.Kind.ARRIVED), this::park);
+    Plan onRawRecord(RawRecord record) {
+        return RAW_DECODER
+                .decode(record)
+                .match(event -> attemptOrEnqueue(event, LaneEvent.Kind.ARRIVED), this::onMalformed);
     }
 
     /** Plans a record of the retry topic: a replay or an operator's action. The router's own notices are ignored. */
-    Deed returned(RawRecord record) {
-        if (record.is(Kind.WAITING) || record.is(Kind.DONE)) {
-            return Deed.NONE;
+    Plan onRetryRecord(RawRecord record) {
+        if (record.is(RecordKind.WAITING) || record.is(RecordKind.DONE)) {
+            return Plan.NONE;
         }
-        return RETURNED.decode(record)
-                .match(row -> row.kind() == Kind.CONTROL ? control(row) : replay(row), this::park);
+        return RETRY_DECODER
+                .decode(record)
+                .match(row -> row.kind() == RecordKind.CONTROL ? onControl(row) : replay(row), this::onMalformed);
     }
 
-    private Deed control(Decoded control) {
-        Deed deed = unblock(control, () -> {});
-        boolean deletesLetter = control.act().equals("discard") && control.orderingKey() != null;
-        return deletesLetter ? deed.then(() -> passed.redeemed(laneOf(control))) : deed;
+    private Plan onControl(DecodedRecord control) {
+        Plan plan = unblock(control, () -> {});
+        boolean deletesDeadLetter = control.action().equals("discard") && control.orderingKey() != null;
+        return deletesDeadLetter ? plan.then(() -> lateReplays.recordDeadLetterRemoved(laneOf(control))) : plan;
     }
 
     /** Resets the attempt count. The record keeps its last error until the next attempt ends. */
-    private Deed replay(Decoded event) {
-        return admit(event.with(event.record().headers().without(HeaderName.ATTEMPT)), LaneEvent.Kind.REVIVED);
+    private Plan replay(DecodedRecord event) {
+        return attemptOrEnqueue(
+                event.with(event.record().headers().without(HeaderName.ATTEMPT)), LaneEvent.Kind.REPLAYED_UNFENCED);
     }
 
-    private Deed admit(Decoded event, LaneEvent.Kind how) {
+    private Plan attemptOrEnqueue(DecodedRecord event, LaneEvent.Kind kind) {
         LaneKey lane = laneOf(event);
         LaneRow row = LaneRow.fresh(event.seq(), event.record());
         if (!task.lanes.isBlocked(lane)) {
-            return enterLane(row, attempt(lane, row, event));
+            return enqueueIfUnfinished(row, attempt(lane, row, event));
         }
-        return task.lanes.refuses(lane, row, stopsKey(lane, row), task.now())
-                ? enterLane(row, giveUp(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, "lane"))
-                : settle(lane, row.event(how));
+        return task.lanes.mustReject(lane, row, stopsKey(lane, row), task.now())
+                ? enqueueIfUnfinished(row, reject(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, "lane"))
+                : planLaneUpdate(lane, row.event(kind));
     }
 
     /** Puts an unfinished row on its lane. Behind other rows it has no timer of its own. */
-    private Deed enterLane(LaneRow row, Attempt attempt) {
+    private Plan enqueueIfUnfinished(LaneRow row, Attempt attempt) {
         LaneKey lane = attempt.waitsOn();
         if (lane == null) {
-            return attempt.deed();
+            return attempt.plan();
         }
-        boolean queues = attempt.outcome().kind() != LaneEvent.Kind.HALTED && task.lanes.isBlocked(lane);
+        boolean queues = attempt.outcome().kind() != LaneEvent.Kind.STOPPED && task.lanes.isBlocked(lane);
         LaneEvent event =
                 queues ? LaneEvent.of(LaneEvent.Kind.ARRIVED, row.place(), 0, row.record()) : attempt.outcome();
-        return attempt.deed().and(settle(lane, event));
+        return attempt.plan().and(planLaneUpdate(lane, event));
     }
 
     /** Attempts a row of a lane synchronously. A row that moves to another lane continues in a later tick. */
     @Override
-    public Optional<LaneEvent> release(LaneKey lane, LaneRow row) {
-        Attempt attempt =
-                task.planOr(() -> attemptStored(lane, row), bug -> giveUp(lane, row, Reason.TIMER_ERROR, bug, "timer"));
-        attempt.deed().perform(task.output, Budget.NONE);
+    public Optional<LaneEvent> dispatch(LaneKey lane, LaneRow row) {
+        Attempt attempt = task.planOrReject(
+                () -> attemptStored(lane, row), bug -> reject(lane, row, Reason.TIMER_ERROR, bug, "timer"));
+        attempt.plan().execute(task.output, WorkBudget.NONE);
         return Optional.of(attempt.outcome());
     }
 
     private Attempt attemptStored(LaneKey lane, LaneRow row) {
-        Reason burial = row.standing().burial();
-        if (burial != null) {
-            return giveUp(lane, row, burial, OVERFLOW, "lane");
+        Reason rejectReason = row.status().rejectReason();
+        if (rejectReason != null) {
+            return reject(lane, row, rejectReason, OVERFLOW, "lane");
         }
-        Attempt attempt = ON_A_LANE
+        Attempt attempt = STORED_DECODER
                 .decode(row.record())
-                .match(event -> attempt(lane, row, event), bad -> die(lane, row, bad.rowId(), Verdict.of(bad, 1)));
+                .match(
+                        event -> attempt(lane, row, event),
+                        malformed -> deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
         // A row without a key moves between its own lane and that of a destination.
         boolean moves = attempt.waitsOn() != null && !lane.equals(attempt.waitsOn());
-        return moves ? new Attempt(enterLane(row, attempt), row.event(LaneEvent.Kind.DONE), null) : attempt;
+        return moves ? new Attempt(enqueueIfUnfinished(row, attempt), row.event(LaneEvent.Kind.DONE), null) : attempt;
     }
 
-    private Attempt attempt(LaneKey lane, LaneRow row, Decoded event) {
-        int attempts = row.standing().attempts();
-        Decision decision = task.decider.decide(
+    private Attempt attempt(LaneKey lane, LaneRow row, DecodedRecord event) {
+        int attempts = row.status().attempts();
+        RoutingDecision decision = task.decider.decide(
                 markLate(lane, event), attempts, timesFoundDown(row), task.now(), jitter.nextDouble());
-        if (decision instanceof Decision.Publish publish) {
+        if (decision instanceof RoutingDecision.Publish publish) {
             return publish(lane, row, event, publish);
         }
-        if (decision instanceof Decision.Wait wait) {
-            return await(row, event, wait);
+        if (decision instanceof RoutingDecision.Wait wait) {
+            return waitForDestination(row, event, wait);
         }
-        if (decision instanceof Decision.Retry retry) {
+        if (decision instanceof RoutingDecision.Retry retry) {
             return retry(row, event, retry);
         }
-        Decision.DeadLetter dead = (Decision.DeadLetter) decision;
-        Verdict verdict = new Verdict(dead.reason(), dead.attempts(), dead.error(), Decider.STAGE, event.seq());
-        Attempt end = die(lane, row, event.rowId(), verdict);
-        Deed counted = end.deed().then(() -> task.metrics.settledAfter(dead.attempts()));
-        return new Attempt(counted, end.outcome(), end.waitsOn());
+        RoutingDecision.DeadLetter dead = (RoutingDecision.DeadLetter) decision;
+        DeadLetterCause cause =
+                new DeadLetterCause(dead.reason(), dead.attempts(), dead.error(), RoutingDecider.STAGE, event.seq());
+        Attempt rejected = deadLetter(lane, row, event.rowId(), cause);
+        Plan counted = rejected.plan().then(() -> task.metrics.recordAttempts(dead.attempts()));
+        return new Attempt(counted, rejected.outcome(), rejected.waitsOn());
     }
 
     /** Marks a replayed event as late if newer events of its key were delivered before it. */
-    private Decoded markLate(LaneKey lane, Decoded event) {
+    private DecodedRecord markLate(LaneKey lane, DecodedRecord event) {
         if (event.orderingKey() == null || !event.record().has(HeaderName.REPLAY_ID)) {
             return event;
         }
         Headers headers = event.record().headers();
-        boolean isLate = passed.isLate(lane, event.seq());
+        boolean isLate = lateReplays.isLate(lane, event.seq());
         return event.with(isLate ? headers.with(HeaderName.LATE, "true") : headers.without(HeaderName.LATE));
     }
 
-    private Attempt publish(LaneKey lane, LaneRow row, Decoded event, Decision.Publish publish) {
-        List<Outgoing> records = new ArrayList<>(publish.records());
+    private Attempt publish(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.Publish publish) {
+        List<OutgoingRecord> records = new ArrayList<>(publish.records());
         if (publish.audited()) {
-            records.add(task.rules.redaction().auditCopy(event, publish.records()));
+            records.add(task.policies.redactor().auditCopy(event, publish.records()));
         }
-        task.rules.redaction().doneNote(event).ifPresent(records::add);
+        task.policies.redactor().eventScrubRequest(event).ifPresent(records::add);
         long now = task.now();
         long committed = CommitTime.of(event.record().headers()).orElse(now);
-        Deed deed = Deed.send(records, () -> {
+        Plan plan = Plan.send(records, () -> {
             if (event.orderingKey() != null) {
-                passed.delivered(lane, event.seq());
+                lateReplays.delivered(lane, event.seq());
                 if (event.record().has(HeaderName.REPLAY_ID)) {
-                    passed.redeemed(lane);
+                    lateReplays.recordDeadLetterRemoved(lane);
                 }
             }
-            task.metrics.routed(channel, Duration.ofMillis(Math.max(0, now - committed)));
-            task.metrics.settledAfter(row.standing().attempts());
+            task.metrics.recordRouted(channel, Duration.ofMillis(Math.max(0, now - committed)));
+            task.metrics.recordAttempts(row.status().attempts());
         });
-        return new Attempt(deed, row.event(LaneEvent.Kind.DONE), null);
+        return new Attempt(plan, row.event(LaneEvent.Kind.DONE), null);
     }
 
     /** Rows without a key wait for a destination on one shared lane. */
-    private Attempt await(LaneRow row, Decoded event, Decision.Wait wait) {
-        int attempts = row.standing().attempts();
-        int turn = row.standing().turn() + 1;
-        int waits = 1 + timesFoundDown(row) + (wait.known() ? 1 : 0);
-        boolean isNews = wait.known() && timesFoundDown(row) == 0;
+    private Attempt waitForDestination(LaneRow row, DecodedRecord event, RoutingDecision.Wait wait) {
+        int attempts = row.status().attempts();
+        int revision = row.status().revision() + 1;
+        int waits = 1 + timesFoundDown(row) + (wait.isKnownDown() ? 1 : 0);
+        boolean isFirstWait = wait.isKnownDown() && timesFoundDown(row) == 0;
         return new Attempt(
-                isNews ? showWaiting(event.record(), event.seq(), attempts, wait.until()) : Deed.NONE,
+                isFirstWait ? sendWaitingNotice(event.record(), event.seq(), attempts, wait.until()) : Plan.NONE,
                 new LaneEvent(
-                        LaneEvent.Kind.UNDELIVERABLE, row.place(), turn, wait.until(), attempts, waits, event.record()),
+                        LaneEvent.Kind.UNDELIVERABLE,
+                        row.place(),
+                        revision,
+                        wait.until(),
+                        attempts,
+                        waits,
+                        event.record()),
                 event.orderingKey() == null
                         ? LaneKey.ofDestination(channel, event.source(), wait.destination())
                         : laneOf(event));
@@ -202,36 +215,37 @@ final class EventFlow extends LaneFlow {
 
     /** All waits for the first check of the destination count as one stored wait, which is subtracted here. */
     private static int timesFoundDown(LaneRow row) {
-        return Math.max(0, row.standing().waits() - 1);
+        return Math.max(0, row.status().waits() - 1);
     }
 
-    private Attempt retry(LaneRow row, Decoded event, Decision.Retry retry) {
-        RawRecord record = withTrail(event.record(), retry);
-        int turn = row.standing().turn() + 1;
+    private Attempt retry(LaneRow row, DecodedRecord event, RoutingDecision.Retry retry) {
+        RawRecord record = withFailureHeaders(event.record(), retry);
+        int revision = row.status().revision() + 1;
         return new Attempt(
-                showWaiting(record, event.seq(), retry.attempts(), retry.at()).then(() -> retried(event, retry)),
-                new LaneEvent(LaneEvent.Kind.FAILED, row.place(), turn, retry.at(), retry.attempts(), 0, record),
+                sendWaitingNotice(record, event.seq(), retry.attempts(), retry.at())
+                        .then(() -> reportRetry(event, retry)),
+                new LaneEvent(LaneEvent.Kind.FAILED, row.place(), revision, retry.at(), retry.attempts(), 0, record),
                 laneOf(event));
     }
 
-    private void retried(Decoded event, Decision.Retry retry) {
-        task.metrics.retried(Topics.EVENTS);
+    private void reportRetry(DecodedRecord event, RoutingDecision.Retry retry) {
+        task.metrics.recordRetry(Topics.EVENTS);
         LOG.warn(
                 "Attempt failed: rowId={} key={} attempt={} reason={} name={}; its key is blocked until the retry at {}",
-                OneLine.of(event.rowId()),
-                OneLine.of(event.orderingKey()),
+                SafeText.of(event.rowId()),
+                SafeText.of(event.orderingKey()),
                 retry.attempts(),
                 retry.cause(),
-                OneLine.of(event.name()),
+                SafeText.of(event.name()),
                 Instant.ofEpochMilli(retry.at()));
     }
 
-    private RawRecord withTrail(RawRecord record, Decision.Retry retry) {
+    private RawRecord withFailureHeaders(RawRecord record, RoutingDecision.Retry retry) {
         String now = Long.toString(task.now());
         Headers headers = record.headers();
-        return record.with(Compose.withError(headers.toBuilder(), retry.error())
+        return record.with(RouterRecords.withError(headers.toBuilder(), retry.error())
                 .put(HeaderName.REASON, retry.cause().text())
-                .put(HeaderName.STAGE, Decider.STAGE)
+                .put(HeaderName.STAGE, RoutingDecider.STAGE)
                 .put(HeaderName.ATTEMPT, retry.attempts())
                 .put(HeaderName.FAILED_AT, now)
                 .put(
@@ -240,47 +254,49 @@ final class EventFlow extends LaneFlow {
                 .build());
     }
 
-    private Deed showWaiting(RawRecord record, Place seq, int attempts, long until) {
-        return Deed.send(Compose.waiting(record, seq, task.topics.retry(channel), attempts, until));
+    private Plan sendWaitingNotice(RawRecord record, Place seq, int attempts, long until) {
+        return Plan.send(RouterRecords.waitingNotice(record, seq, task.topics.retry(channel), attempts, until));
     }
 
     /**
      * Plans the dead letter of a malformed record. It can stop its key only if it has a place, and the id and source
      * that an operator needs to skip it.
      */
-    Deed park(Malformed malformed) {
+    Plan onMalformed(MalformedRecord malformed) {
         RawRecord record = malformed.record();
-        if (record.is(Kind.CONTROL)) {
-            return parking.unreadable(malformed);
+        if (record.is(RecordKind.CONTROL)) {
+            return deadLetters.planUnreadable(malformed);
         }
         Place seq = malformed.seq();
         String key = record.headers().text(HeaderName.CE_PARTITIONKEY).orElse(null);
         if (seq == null || !record.has(HeaderName.CE_SOURCE) || !record.has(HeaderName.CE_ID)) {
-            return parking.letter(malformed, 1);
+            return deadLetters.plan(malformed, 1);
         }
         LaneKey lane = LaneKey.of(channel, record.text(HeaderName.CE_SOURCE), key, malformed.rowId());
         LaneRow row = LaneRow.fresh(seq, record);
-        return enterLane(row, die(lane, row, malformed.rowId(), Verdict.of(malformed, 1)));
+        return enqueueIfUnfinished(row, deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
     }
 
-    private Attempt giveUp(LaneKey lane, LaneRow row, Reason reason, ErrorTrail error, String stage) {
+    private Attempt reject(LaneKey lane, LaneRow row, Reason reason, ErrorDetails error, String stage) {
         String rowId = row.record().headers().text(HeaderName.CE_ID).orElseGet(row.record()::origin);
-        return die(lane, row, rowId, new Verdict(reason, row.standing().attempts(), error, stage, row.place()));
+        return deadLetter(
+                lane, row, rowId, new DeadLetterCause(reason, row.status().attempts(), error, stage, row.place()));
     }
 
-    private Attempt die(LaneKey lane, LaneRow row, String rowId, Verdict verdict) {
-        Deed deed = parking.letter(row.record(), rowId, verdict);
-        Place seq = verdict.seq();
-        if (seq != null && lane.sort() == LaneKey.Sort.KEYED) {
-            deed = deed.then(() -> passed.died(lane, seq, row.record().has(HeaderName.REPLAY_ID)));
+    private Attempt deadLetter(LaneKey lane, LaneRow row, String rowId, DeadLetterCause cause) {
+        Plan plan = deadLetters.plan(row.record(), rowId, cause);
+        Place seq = cause.seq();
+        if (seq != null && lane.type() == LaneKey.LaneType.KEYED) {
+            plan = plan.then(
+                    () -> lateReplays.recordDeadLetter(lane, seq, row.record().has(HeaderName.REPLAY_ID)));
         }
         return stopsKey(lane, row)
-                ? new Attempt(deed, row.with(marker(row.record())).event(LaneEvent.Kind.HALTED), lane)
-                : new Attempt(deed, row.event(LaneEvent.Kind.DEAD), null);
+                ? new Attempt(plan, row.with(stopMarker(row.record())).event(LaneEvent.Kind.STOPPED), lane)
+                : new Attempt(plan, row.event(LaneEvent.Kind.DEAD), null);
     }
 
     private boolean stopsKey(LaneKey lane, LaneRow row) {
-        return lane.sort() == LaneKey.Sort.KEYED
-                && task.decider.haltsKey(row.record().headers());
+        return lane.type() == LaneKey.LaneType.KEYED
+                && task.decider.stopsKey(row.record().headers());
     }
 }

@@ -2,16 +2,16 @@ package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
-import io.tailrace.contract.OneLine;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.retry.ErrorTrail;
-import io.tailrace.router.decode.Decoded;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.lane.Change;
+import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;
-import io.tailrace.router.lane.Releaser;
+import io.tailrace.router.lane.RowDispatcher;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,13 +20,14 @@ import org.slf4j.LoggerFactory;
  * Base class of the flows that queue the rows of blocked keys; it handles lane updates and the operator actions skip
  * and discard.
  */
-abstract class LaneFlow implements Releaser {
+abstract class LaneFlow implements RowDispatcher {
 
-    static final ErrorTrail OVERFLOW = ErrorTrail.of("LaneOverflow", "too many rows or bytes are waiting for this key");
+    static final ErrorDetails OVERFLOW =
+            ErrorDetails.of("LaneOverflow", "too many rows or bytes are waiting for this key");
 
     private static final Logger LOG = LoggerFactory.getLogger(LaneFlow.class);
 
-    private static final List<HeaderName> IDENTITY = List.of(
+    private static final List<HeaderName> IDENTITY_HEADERS = List.of(
             HeaderName.CE_ID,
             HeaderName.CE_TYPE,
             HeaderName.CE_SOURCE,
@@ -36,35 +37,35 @@ abstract class LaneFlow implements Releaser {
             HeaderName.SEQ);
 
     final String channel;
-    final Surroundings task;
-    final Parking parking;
+    final TaskView task;
+    final DeadLetterPlanner deadLetters;
 
-    LaneFlow(String channel, Surroundings task) {
+    LaneFlow(String channel, TaskView task) {
         this.channel = channel;
         this.task = task;
-        this.parking = new Parking(channel, task);
+        this.deadLetters = new DeadLetterPlanner(channel, task);
     }
 
-    final LaneKey laneOf(Decoded row) {
+    final LaneKey laneOf(DecodedRecord row) {
         return LaneKey.of(channel, row.source(), row.orderingKey(), row.rowId());
     }
 
     /** Plans to store the change and to dispatch the rows that it unblocks. */
-    final Deed settle(Change change) {
-        return new Deed(List.of(), budget -> task.lanes.settle(change, this, budget), () -> {});
+    final Plan planLaneUpdate(LaneChange change) {
+        return new Plan(List.of(), budget -> task.lanes.commit(change, this, budget), () -> {});
     }
 
-    final Deed settle(LaneKey lane, LaneEvent event) {
-        return settle(task.lanes.hear(lane, event, task.now()));
+    final Plan planLaneUpdate(LaneKey lane, LaneEvent event) {
+        return planLaneUpdate(task.lanes.prepare(lane, event, task.now()));
     }
 
     /**
      * Builds the record that stays on the lane for a row that stops its key. It takes a few hundred bytes, so it fits
      * even on a full lane. It has no payload, so only the dead letter can replay the row.
      */
-    static RawRecord marker(RawRecord record) {
+    static RawRecord stopMarker(RawRecord record) {
         Headers.Builder headers = Headers.builder();
-        IDENTITY.forEach(
+        IDENTITY_HEADERS.forEach(
                 name -> headers.putIfPresent(name, record.headers().text(name).orElse(null)));
         return record.withoutValue(headers.put(HeaderName.PAYLOAD, "omitted").build());
     }
@@ -75,30 +76,30 @@ abstract class LaneFlow implements Releaser {
      *
      * @param ifRemoved runs if the row leaves its lane
      */
-    final Deed unblock(Decoded control, Runnable ifRemoved) {
-        boolean discards = control.act().equals("discard");
-        if (!discards && !control.act().equals("skip")) {
-            return parking.unknown(control);
+    final Plan unblock(DecodedRecord control, Runnable ifRemoved) {
+        boolean discards = control.action().equals("discard");
+        if (!discards && !control.action().equals("skip")) {
+            return deadLetters.planUnknownAction(control);
         }
         LaneKey lane = laneOf(control);
         LaneRow row = discards ? task.lanes.row(lane, control.seq()) : task.lanes.head(lane);
         if (row == null && discards) {
-            return Deed.NONE; // Most dead letters stop no key.
+            return Plan.NONE; // Most dead letters stop no key.
         }
         String found = row == null ? "" : row.record().text(HeaderName.CE_ID);
-        String rowId = OneLine.of(control.rowId());
-        String key = OneLine.of(control.orderingKey());
-        if (row == null || row.state() != RowState.HALTED || !found.equals(control.rowId())) {
-            return Deed.run(() -> LOG.info(
+        String rowId = SafeText.of(control.rowId());
+        String key = SafeText.of(control.orderingKey());
+        if (row == null || row.state() != RowState.STOPPED || !found.equals(control.rowId())) {
+            return Plan.run(() -> LOG.info(
                     "Action ignored, because the key is not stopped at this row: act={} rowId={} key={} there={} state={}",
-                    control.act(),
+                    control.action(),
                     rowId,
                     key,
-                    OneLine.of(found),
+                    SafeText.of(found),
                     row == null ? RowState.ABSENT : row.state()));
         }
-        return settle(lane, row.event(LaneEvent.Kind.SKIPPED))
-                .and(discards ? parking.tombstone(control) : Deed.NONE)
+        return planLaneUpdate(lane, row.event(LaneEvent.Kind.SKIPPED))
+                .and(discards ? deadLetters.planTombstone(control) : Plan.NONE)
                 .then(ifRemoved)
                 .then(() -> LOG.info(
                         "Key is no longer stopped at this row; its dead letter {}: of={} rowId={} key={}",

@@ -33,7 +33,7 @@ public interface ByteStore {
     long estimatedSize();
 
     /** Returns at most {@code limit} entries, starting at {@code key} inclusive. */
-    default List<Entry> from(Bytes key, int limit) {
+    default List<Entry> scanFrom(Bytes key, int limit) {
         List<Entry> entries = new ArrayList<>();
         find(key, null, entry -> {
             entries.add(entry);

@@ -11,9 +11,9 @@ import io.tailrace.contract.record.Place;
  * @param bytes the total size of their records
  * @param wakeAt when to check the lane next, in epoch milliseconds; {@link #NEVER} if it waits only for a {@link
  *     LaneEvent}
- * @param since when the key became blocked, in epoch milliseconds
+ * @param blockedSince when the key became blocked, in epoch milliseconds
  */
-public record Lane(Place head, Window window, int rows, long bytes, long wakeAt, long since) {
+public record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince) {
 
     /** No timer. */
     public static final long NEVER = Long.MAX_VALUE;
@@ -25,50 +25,50 @@ public record Lane(Place head, Window window, int rows, long bytes, long wakeAt,
      * @param frontier no row before this place awaits dispatch, except possibly the head
      * @param inFlight the number of dispatched rows without a reply
      */
-    public record Window(boolean open, Place frontier, int inFlight) {
+    public record DispatchWindow(boolean open, Place frontier, int inFlight) {
 
-        Window opened() {
-            return new Window(true, frontier, inFlight);
+        DispatchWindow opened() {
+            return new DispatchWindow(true, frontier, inFlight);
         }
 
-        Window closed() {
-            return new Window(false, frontier, inFlight);
+        DispatchWindow closed() {
+            return new DispatchWindow(false, frontier, inFlight);
         }
 
         /** Returns the window after a row was added or put back at {@code place}. */
-        Window returned(Place place, boolean stillOpen, boolean wasInFlight) {
+        DispatchWindow afterEnqueue(Place place, boolean stillOpen, boolean wasInFlight) {
             Place first = place.compareTo(frontier) < 0 ? place : frontier;
-            return new Window(open && stillOpen, first, inFlight - (wasInFlight ? 1 : 0));
+            return new DispatchWindow(open && stillOpen, first, inFlight - (wasInFlight ? 1 : 0));
         }
 
-        Window released(Place place) {
+        DispatchWindow afterDispatch(Place place) {
             Place next = successor(place);
-            return new Window(open, next.compareTo(frontier) > 0 ? next : frontier, inFlight + 1);
+            return new DispatchWindow(open, next.compareTo(frontier) > 0 ? next : frontier, inFlight + 1);
         }
 
-        Window settled(boolean wasInFlight) {
-            return new Window(open, frontier, inFlight - (wasInFlight ? 1 : 0));
+        DispatchWindow afterRemoval(boolean wasInFlight) {
+            return new DispatchWindow(open, frontier, inFlight - (wasInFlight ? 1 : 0));
         }
     }
 
-    static Lane around(LaneRow row, long now) {
-        return new Lane(row.place(), new Window(false, row.place(), 0), 1, row.bytes(), NEVER, now);
+    static Lane ofFirstRow(LaneRow row, long now) {
+        return new Lane(row.place(), new DispatchWindow(false, row.place(), 0), 1, row.bytes(), NEVER, now);
     }
 
-    Lane with(Window changed) {
-        return new Lane(head, changed, rows, bytes, wakeAt, since);
+    Lane with(DispatchWindow changed) {
+        return new Lane(head, changed, rows, bytes, wakeAt, blockedSince);
     }
 
-    Lane wakingAt(long instant) {
-        return new Lane(head, window, rows, bytes, instant, since);
+    Lane withWakeAt(long instant) {
+        return new Lane(head, window, rows, bytes, instant, blockedSince);
     }
 
-    Lane headedBy(Place place) {
-        return new Lane(place, window, rows, bytes, wakeAt, since);
+    Lane withHead(Place place) {
+        return new Lane(place, window, rows, bytes, wakeAt, blockedSince);
     }
 
     Lane plus(int moreRows, long moreBytes) {
-        return new Lane(head, window, rows + moreRows, bytes + moreBytes, wakeAt, since);
+        return new Lane(head, window, rows + moreRows, bytes + moreBytes, wakeAt, blockedSince);
     }
 
     /** Returns the next possible place, saturating at the maximum. */

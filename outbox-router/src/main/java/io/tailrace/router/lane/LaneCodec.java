@@ -2,7 +2,7 @@ package io.tailrace.router.lane;
 
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.RowPrefix;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Serializes lanes, waiting rows and their records for the router's state stores. */
 public final class LaneCodec {
 
-    private static final int LANE_LAYOUT = 1;
+    private static final int LANE_FORMAT_VERSION = 1;
 
     private static final int NO_REASON = 0;
 
@@ -21,94 +21,95 @@ public final class LaneCodec {
 
     public static Bytes lane(Lane lane) {
         return new ByteWriter(48)
-                .byte1(LANE_LAYOUT)
-                .varint(lane.head().packed())
-                .byte1(lane.window().open() ? 1 : 0)
-                .varint(lane.window().frontier().packed())
-                .varint(lane.window().inFlight())
-                .varint(lane.rows())
-                .varint(lane.bytes())
-                .varint(lane.wakeAt())
-                .varint(lane.since())
-                .done();
+                .writeByte(LANE_FORMAT_VERSION)
+                .writeVarlong(lane.head().packed())
+                .writeByte(lane.window().open() ? 1 : 0)
+                .writeVarlong(lane.window().frontier().packed())
+                .writeVarlong(lane.window().inFlight())
+                .writeVarlong(lane.rows())
+                .writeVarlong(lane.bytes())
+                .writeVarlong(lane.wakeAt())
+                .writeVarlong(lane.blockedSince())
+                .toBytes();
     }
 
     public static Lane lane(Bytes bytes) {
-        ByteReader in = new ByteReader(bytes).version(LANE_LAYOUT, "a lane");
-        Place head = Place.unpacked(in.varint());
-        boolean open = in.byte1() == 1;
-        Lane.Window window = new Lane.Window(open, Place.unpacked(in.varint()), in.int4());
-        return new Lane(head, window, in.int4(), in.varint(), in.varint(), in.varint());
+        ByteReader in = new ByteReader(bytes).readVersion(LANE_FORMAT_VERSION, "a lane");
+        Place head = Place.unpacked(in.readVarlong());
+        boolean open = in.readByte() == 1;
+        Lane.DispatchWindow window = new Lane.DispatchWindow(open, Place.unpacked(in.readVarlong()), in.readVarint());
+        return new Lane(head, window, in.readVarint(), in.readVarlong(), in.readVarlong(), in.readVarlong());
     }
 
     public static Bytes row(LaneRow row) {
-        Standing standing = row.standing();
+        RowStatus status = row.status();
         ByteWriter out = new ByteWriter(64 + row.record().sizeInBytes());
-        new RowPrefix(row.place(), standing.state())
+        new StoredRowPrefix(row.place(), status.state())
                 .writeTo(out)
-                .varint(standing.turn())
-                .varint(standing.notBefore())
-                .varint(standing.attempts())
-                .varint(standing.waits());
-        writeReason(out, standing.burial());
+                .writeVarlong(status.revision())
+                .writeVarlong(status.notBefore())
+                .writeVarlong(status.attempts())
+                .writeVarlong(status.waits());
+        writeReason(out, status.rejectReason());
         writeRecord(out, row.record());
-        if (standing.since() != 0 || standing.failed()) {
+        if (status.waitingSince() != 0 || status.failed()) {
             // Appended after the original fields, so that an older release ignores them.
-            out.varint(standing.since()).byte1(standing.failed() ? 1 : 0);
+            out.writeVarlong(status.waitingSince()).writeByte(status.failed() ? 1 : 0);
         }
-        return out.done();
+        return out.toBytes();
     }
 
     public static LaneRow row(Bytes bytes) {
         ByteReader in = new ByteReader(bytes);
-        RowPrefix prefix = RowPrefix.read(in);
-        int turn = in.int4();
-        long notBefore = in.varint();
-        int attempts = in.int4();
-        int waits = in.int4();
-        Reason burial = readReason(in);
+        StoredRowPrefix prefix = StoredRowPrefix.read(in);
+        int revision = in.readVarint();
+        long notBefore = in.readVarlong();
+        int attempts = in.readVarint();
+        int waits = in.readVarint();
+        Reason rejectReason = readReason(in);
         RawRecord record = readRecord(in);
-        long since = in.isAtEnd() ? 0 : in.varint();
-        boolean failed = !in.isAtEnd() && in.byte1() == 1;
-        Standing standing = new Standing(prefix.state(), turn, notBefore, attempts, waits, burial, since, failed);
-        return new LaneRow(prefix.place(), standing, record);
+        long since = in.isAtEnd() ? 0 : in.readVarlong();
+        boolean failed = !in.isAtEnd() && in.readByte() == 1;
+        RowStatus status =
+                new RowStatus(prefix.state(), revision, notBefore, attempts, waits, rejectReason, since, failed);
+        return new LaneRow(prefix.place(), status, record);
     }
 
     /** Stores the reason's text, which is stable across releases, and not its ordinal. */
     private static void writeReason(ByteWriter out, @Nullable Reason reason) {
         if (reason == null) {
-            out.byte1(NO_REASON);
+            out.writeByte(NO_REASON);
         } else {
-            out.byte1(1).text(reason.text());
+            out.writeByte(1).writeString(reason.text());
         }
     }
 
     private static @Nullable Reason readReason(ByteReader in) {
-        return in.byte1() == NO_REASON ? null : Reason.of(in.text()).orElse(Reason.MALFORMED);
+        return in.readByte() == NO_REASON ? null : Reason.of(in.readString()).orElse(Reason.MALFORMED);
     }
 
     /** Writes a record within a longer value. */
     public static void writeRecord(ByteWriter out, RawRecord record) {
-        out.text(record.topic())
-                .varint(record.partition())
-                .varint(record.offset())
-                .nullable(record.key())
-                .nullable(record.value())
-                .varint(record.headers().entries().size());
+        out.writeString(record.topic())
+                .writeVarlong(record.partition())
+                .writeVarlong(record.offset())
+                .writeNullableBytes(record.key())
+                .writeNullableBytes(record.value())
+                .writeVarlong(record.headers().entries().size());
         for (Headers.Entry entry : record.headers().entries()) {
-            out.text(entry.key()).nullable(entry.value());
+            out.writeString(entry.key()).writeNullableBytes(entry.value());
         }
     }
 
     public static RawRecord readRecord(ByteReader in) {
-        String topic = in.text();
-        int partition = in.int4();
-        long offset = in.varint();
-        Bytes key = in.nullable();
-        Bytes value = in.nullable();
+        String topic = in.readString();
+        int partition = in.readVarint();
+        long offset = in.readVarlong();
+        Bytes key = in.readNullableBytes();
+        Bytes value = in.readNullableBytes();
         Headers.Builder headers = Headers.builder();
-        for (int left = in.int4(); left > 0; left--) {
-            headers.add(in.text(), in.nullable());
+        for (int left = in.readVarint(); left > 0; left--) {
+            headers.add(in.readString(), in.readNullableBytes());
         }
         return new RawRecord(topic, partition, offset, key, value, headers.build());
     }

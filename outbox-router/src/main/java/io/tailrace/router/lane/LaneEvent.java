@@ -6,13 +6,14 @@ import io.tailrace.router.decode.RawRecord;
 /**
  * An input to the lane state machine, such as the arrival, failure or completion of one row.
  *
- * @param turn the row's revision that the event refers to
+ * @param revision the row's revision that the event refers to
  * @param notBefore the earliest time of the next attempt, in epoch milliseconds
  * @param attempts the attempts used so far
  * @param waits the number of consecutive waits that used no attempt
  * @param record the record to store for the row
  */
-public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int attempts, int waits, RawRecord record) {
+public record LaneEvent(
+        Kind kind, Place place, int revision, long notBefore, int attempts, int waits, RawRecord record) {
 
     /** The event types, each with its revision check. */
     public enum Kind {
@@ -26,11 +27,11 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
          */
         POSTPONED(Fence.NEWER),
         /** The row's name is paused or has no handler, so it has no due time. */
-        HELD(Fence.NEWER),
+        PAUSED(Fence.NEWER),
         /** The destination topic is unavailable or not checked yet. */
         UNDELIVERABLE(Fence.NEWER),
         /** An executor found an earlier waiting row of the same key. */
-        BEHIND(Fence.NEWER),
+        BLOCKED(Fence.NEWER),
         /** The row was dispatched before it was due, and was not stamped. */
         EARLY(Fence.SAME),
         /** The row completed, or was found completed or cancelled. */
@@ -43,7 +44,7 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
         /** The row becomes a dead letter, and its key continues. */
         DEAD(Fence.NOT_OLDER),
         /** The row becomes a dead letter and stops its key. */
-        HALTED(Fence.NOT_OLDER),
+        STOPPED(Fence.NOT_OLDER),
         /** A dead letter is replayed at its original place. */
         REPLAYED(Fence.NEWER),
         /**
@@ -51,18 +52,18 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
          * event that stops its key keeps the revision at which it died. No fence is needed, because the dead letter
          * exists only once.
          */
-        REVIVED(Fence.NONE),
+        REPLAYED_UNFENCED(Fence.NONE),
         /** An operator lets the stopped key continue without the row. */
         SKIPPED(Fence.NONE),
         /** The row's due time was changed in its table. */
-        RETIMED(Fence.NEWER),
+        RESCHEDULED(Fence.NEWER),
         /** The row is overdue in its table. It is dispatched unless it is already waiting or in flight. */
-        WOKEN(Fence.NEWER),
+        OVERDUE(Fence.NEWER),
         /**
          * The row becomes due immediately, for example after a cancellation, so that it blocks its key no longer than
          * necessary.
          */
-        HURRIED(Fence.NONE),
+        EXPEDITED(Fence.NONE),
         /** The row is the head of a lane that exceeds its limits. */
         OVERFLOWED(Fence.NONE),
         /** A waiting row is due, or the reply to a dispatched row is overdue. */
@@ -74,12 +75,12 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
             this.fence = fence;
         }
 
-        boolean passes(int turn, int known) {
+        boolean passesFence(int revision, int storedRevision) {
             return switch (fence) {
                 case NONE -> true;
-                case NEWER -> turn > known;
-                case SAME -> turn == known;
-                case NOT_OLDER -> turn >= known;
+                case NEWER -> revision > storedRevision;
+                case SAME -> revision == storedRevision;
+                case NOT_OLDER -> revision >= storedRevision;
             };
         }
     }
@@ -93,7 +94,7 @@ public record LaneEvent(Kind kind, Place place, int turn, long notBefore, int at
     }
 
     /** Creates an event with no due time, attempts or waits. */
-    public static LaneEvent of(Kind kind, Place place, int turn, RawRecord record) {
-        return new LaneEvent(kind, place, turn, 0, 0, 0, record);
+    public static LaneEvent of(Kind kind, Place place, int revision, RawRecord record) {
+        return new LaneEvent(kind, place, revision, 0, 0, 0, record);
     }
 }

@@ -7,16 +7,16 @@ package io.tailrace.router.lane;
  * <p>The limits do not apply while the head waits without having failed, for example for an unavailable destination or
  * a paused name.
  *
- * @param rows the maximum number of rows on a lane
- * @param bytes the maximum total size of their records
- * @param window the maximum number of rows in flight after the head has succeeded
+ * @param maxRows the maximum number of rows on a lane
+ * @param maxBytes the maximum total size of their records
+ * @param maxInFlight the maximum number of rows in flight after the head has succeeded
  */
-public record LaneLimits(int rows, long bytes, int window) {
+public record LaneLimits(int maxRows, long maxBytes, int maxInFlight) {
 
     /** Lanes are stored on disk, so these limits only guard against a key that never recovers. */
     public static final LaneLimits DEFAULT = new LaneLimits(100_000, 256L << 20, 1_000);
 
     boolean areExceededBy(int rowsOnLane, long bytesOnLane) {
-        return rowsOnLane > rows || bytesOnLane > bytes;
+        return rowsOnLane > maxRows || bytesOnLane > maxBytes;
     }
 }

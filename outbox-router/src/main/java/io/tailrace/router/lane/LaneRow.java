@@ -5,23 +5,23 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
 /** A row queued for a blocked key, with its position in the queue, its retry status and its Kafka record. */
-public record LaneRow(Place place, Standing standing, RawRecord record) {
+public record LaneRow(Place place, RowStatus status, RawRecord record) {
 
     /** Creates a waiting row that has never been attempted. */
     public static LaneRow fresh(Place place, RawRecord record) {
-        return new LaneRow(place, Standing.FRESH, record);
+        return new LaneRow(place, RowStatus.FRESH, record);
     }
 
-    LaneRow with(Standing changed) {
+    LaneRow with(RowStatus changed) {
         return new LaneRow(place, changed, record);
     }
 
     public LaneRow with(RawRecord other) {
-        return new LaneRow(place, standing, other);
+        return new LaneRow(place, status, other);
     }
 
     public RowState state() {
-        return standing.state();
+        return status.state();
     }
 
     long bytes() {
@@ -30,6 +30,6 @@ public record LaneRow(Place place, Standing standing, RawRecord record) {
 
     /** An event for this row at its current revision. */
     public LaneEvent event(LaneEvent.Kind kind) {
-        return LaneEvent.of(kind, place, standing.turn(), record);
+        return LaneEvent.of(kind, place, status.revision(), record);
     }
 }

@@ -5,8 +5,8 @@ import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.router.decode.Door;
-import io.tailrace.router.observe.TaskLanes;
+import io.tailrace.router.decode.InputLimits;
+import io.tailrace.router.metrics.TaskLaneMetrics;
 import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,39 +18,40 @@ import org.jspecify.annotations.Nullable;
 public final class LaneStore {
 
     /** Reading this many lanes takes milliseconds. */
-    private static final int MOST_COUNTED = 10_000;
+    private static final int MAX_COUNTED_LANES = 10_000;
 
-    private static final int CHUNK = 1_000;
+    private static final int SCAN_BATCH_SIZE = 1_000;
     private static final Place FIRST = new Place(0, 0);
     private static final Place LAST = Place.unpacked(Long.MAX_VALUE);
 
     private final ByteStore lanes;
     private final ByteStore rows;
-    private final Wakes wakes;
-    private final Door door;
-    private final TaskLanes metrics;
+    private final LaneTimers timers;
+    private final InputLimits inputLimits;
+    private final TaskLaneMetrics metrics;
     private final boolean isCountExact;
     private long count;
 
     /**
-     * @param door drops the payload of rows that were stored under a higher size limit, since they will be written
+     * @param inputLimits drops the payload of rows that were stored under a higher size limit, since they will be written
      *     again
      */
-    public LaneStore(ByteStore lanes, ByteStore rows, Wakes wakes, Door door, TaskLanes metrics) {
+    public LaneStore(
+            ByteStore lanes, ByteStore rows, LaneTimers timers, InputLimits inputLimits, TaskLaneMetrics metrics) {
         this.lanes = lanes;
         this.rows = rows;
-        this.wakes = wakes;
-        this.door = door;
+        this.timers = timers;
+        this.inputLimits = inputLimits;
         this.metrics = metrics;
-        for (ByteStore.Entry entry : lanes.from(ByteStore.START, MOST_COUNTED)) {
+        for (ByteStore.Entry entry : lanes.scanFrom(ByteStore.START, MAX_COUNTED_LANES)) {
             Lane lane = LaneCodec.lane(entry.value());
             count++;
-            metrics.blocked(lane.since());
+            metrics.onKeyBlocked(lane.blockedSince());
             metrics.rows(lane.rows(), lane.bytes());
         }
-        isCountExact = count < MOST_COUNTED;
+        isCountExact = count < MAX_COUNTED_LANES;
         if (!isCountExact) {
-            metrics.foundMore(lanes.estimatedSize(), rows.estimatedSize());
+            metrics.useEstimates(lanes.estimatedSize(), rows.estimatedSize());
         }
     }
 
@@ -68,27 +69,29 @@ public final class LaneStore {
     @Nullable
     LaneRow row(LaneKey key, Place place) {
         Bytes value = rows.get(key.rowKey(place));
-        return value == null ? null : admitted(value);
+        return value == null ? null : decodeRow(value);
     }
 
     /** @param from the first place that can hold a row, so that deleted rows are not scanned again */
     @Nullable
-    LaneRow first(LaneKey key, Place from, Predicate<LaneRow> wanted) {
+    LaneRow first(LaneKey key, Place from, Predicate<LaneRow> filter) {
         return rows.find(key.rowKey(from), key.rowKey(LAST), entry -> {
-            LaneRow row = admitted(entry.value());
-            return wanted.test(row) ? row : null;
+            LaneRow row = decodeRow(entry.value());
+            return filter.test(row) ? row : null;
         });
     }
 
-    private LaneRow admitted(Bytes value) {
+    private LaneRow decodeRow(Bytes value) {
         LaneRow row = LaneCodec.row(value);
-        return row.with(door.admit(row.record()));
+        return row.with(inputLimits.admit(row.record()));
     }
 
     /** Visits lanes until the visitor returns false; returns whether it never did. The visitor may change the lane that it is given. */
     boolean visit(BiPredicate<LaneKey, Lane> visitor) {
         Bytes from = ByteStore.START;
-        for (var chunk = lanes.from(from, CHUNK); !chunk.isEmpty(); chunk = lanes.from(from, CHUNK)) {
+        for (var chunk = lanes.scanFrom(from, SCAN_BATCH_SIZE);
+                !chunk.isEmpty();
+                chunk = lanes.scanFrom(from, SCAN_BATCH_SIZE)) {
             for (ByteStore.Entry entry : chunk) {
                 if (!visitor.test(keyOf(entry), LaneCodec.lane(entry.value()))) {
                     return false;
@@ -108,12 +111,12 @@ public final class LaneStore {
     }
 
     /** Replaces the timer of a lane. {@link Lane#NEVER} means no timer. */
-    void moveWake(LaneKey key, long from, long to) {
+    void moveTimer(LaneKey key, long from, long to) {
         if (from != to && from != Lane.NEVER) {
-            wakes.remove(key, from);
+            timers.remove(key, from);
         }
         if (from != to && to != Lane.NEVER) {
-            wakes.add(key, to);
+            timers.add(key, to);
         }
     }
 
@@ -123,13 +126,13 @@ public final class LaneStore {
             if (before != null) {
                 lanes.delete(key.bytes());
                 count--;
-                metrics.flowing(before.since(), now);
+                metrics.onKeyUnblocked(before.blockedSince(), now);
                 metrics.rows(-before.rows(), -before.bytes());
             }
         } else if (before == null) {
             lanes.put(key.bytes(), LaneCodec.lane(after));
             count++;
-            metrics.blocked(after.since());
+            metrics.onKeyBlocked(after.blockedSince());
             metrics.rows(after.rows(), after.bytes());
         } else if (!after.equals(before)) {
             lanes.put(key.bytes(), LaneCodec.lane(after));
@@ -144,27 +147,27 @@ public final class LaneStore {
      * @return the number of lanes whose row count was wrong
      */
     int rebuild(long now) {
-        AtomicInteger wrong = new AtomicInteger();
+        AtomicInteger repaired = new AtomicInteger();
         visit((key, lane) -> {
-            moveWake(key, lane.wakeAt(), Lane.NEVER);
+            moveTimer(key, lane.wakeAt(), Lane.NEVER);
             if (first(key, FIRST, any -> true) == null) {
                 replace(key, lane, null, now);
-                wrong.incrementAndGet();
+                repaired.incrementAndGet();
             }
             return true;
         });
         LaneKey key = rows.find(ByteStore.START, null, LaneStore::keyOf);
         while (key != null) {
             Lane before = lane(key);
-            Lane rebuilt = fromRows(key, before == null ? now : before.since());
-            replace(key, before, rebuilt.wakingAt(now), now);
-            wakes.add(key, now);
+            Lane rebuilt = fromRows(key, before == null ? now : before.blockedSince());
+            replace(key, before, rebuilt.withWakeAt(now), now);
+            timers.add(key, now);
             if (before == null || before.rows() != rebuilt.rows()) {
-                wrong.incrementAndGet();
+                repaired.incrementAndGet();
             }
             key = rows.find(ByteStore.after(key.rowKey(LAST)), null, LaneStore::keyOf);
         }
-        return wrong.get();
+        return repaired.get();
     }
 
     private Lane fromRows(LaneKey key, long since) {
@@ -173,10 +176,10 @@ public final class LaneStore {
         AtomicInteger inFlight = new AtomicInteger();
         first(key, head, row -> {
             sizes.accept(row.bytes());
-            inFlight.addAndGet(row.state() == RowState.RELEASED ? 1 : 0);
+            inFlight.addAndGet(row.state() == RowState.DISPATCHED ? 1 : 0);
             return false;
         });
-        Lane.Window window = new Lane.Window(false, head, inFlight.get());
+        Lane.DispatchWindow window = new Lane.DispatchWindow(false, head, inFlight.get());
         return new Lane(head, window, (int) sizes.getCount(), sizes.getSum(), Lane.NEVER, since);
     }
 

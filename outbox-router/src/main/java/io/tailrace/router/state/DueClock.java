@@ -1,7 +1,7 @@
 package io.tailrace.router.state;
 
-import io.tailrace.router.lane.Budget;
 import io.tailrace.router.lane.ByteStore;
+import io.tailrace.router.lane.WorkBudget;
 import java.util.function.Consumer;
 
 /**
@@ -19,13 +19,13 @@ public final class DueClock {
     private static final long NONE = 0;
 
     /** Longer than a fetch and one of the engine's Kafka transactions. */
-    private static final long PAUSE_MILLIS = 2_000;
+    private static final long IDLE_TIMEOUT_MILLIS = 2_000;
 
     /** Bounds the delay that a lasting lag or a wrong database clock adds. */
-    private static final long LONGEST_MILLIS = 60_000;
+    private static final long MAX_CATCH_UP_MILLIS = 60_000;
 
-    private final Agenda agenda;
-    private final Notes notes;
+    private final DueIndex dueIndex;
+    private final HistorySection section;
     private long readUpTo;
     private long endsAt = NONE;
     private long deadline;
@@ -33,10 +33,10 @@ public final class DueClock {
     /** The index time of the last queued due command. Stored, so that a later commit cannot overtake it after a restart. */
     private long queuedAt;
 
-    DueClock(Agenda agenda, ByteStore store) {
-        this.agenda = agenda;
-        this.notes = new Notes(store, Notes.Section.QUEUE_POSITION);
-        queuedAt = notes.instant();
+    DueClock(DueIndex dueIndex, ByteStore store) {
+        this.dueIndex = dueIndex;
+        this.section = new HistorySection(store, HistorySection.Section.QUEUE_POSITION);
+        queuedAt = section.instant();
     }
 
     /** Whether due commands wait for the backlog. */
@@ -53,15 +53,15 @@ public final class DueClock {
     public void catchUp(long from, long now) {
         if (!isCatchingUp()) {
             readUpTo = from;
-            deadline = now + Math.min(LONGEST_MILLIS, now - from);
-            endsAt = Math.min(deadline, now + PAUSE_MILLIS);
+            deadline = now + Math.min(MAX_CATCH_UP_MILLIS, now - from);
+            endsAt = Math.min(deadline, now + IDLE_TIMEOUT_MILLIS);
         }
     }
 
     /** Starts to catch up if stored commands fell due while the task was closed. */
-    public void opened(long now) {
-        if (agenda.isDue(now)) {
-            catchUp(Math.min(agenda.nextAt(), now - PAUSE_MILLIS), now);
+    public void onTaskOpened(long now) {
+        if (dueIndex.isDue(now)) {
+            catchUp(Math.min(dueIndex.nextAt(), now - IDLE_TIMEOUT_MILLIS), now);
             readUpTo = NONE;
         }
     }
@@ -70,12 +70,12 @@ public final class DueClock {
      * Records that a raw record was read while catching up. An event only shows that the backlog continues, because its
      * topic may be read ahead.
      */
-    public void read(long committed, boolean isCommand, long now) {
+    public void onRecordRead(long committed, boolean isCommand, long now) {
         if (isCommand) {
             readUpTo = committed;
         }
-        if (now - committed > PAUSE_MILLIS) {
-            endsAt = Math.min(deadline, now + PAUSE_MILLIS);
+        if (now - committed > IDLE_TIMEOUT_MILLIS) {
+            endsAt = Math.min(deadline, now + IDLE_TIMEOUT_MILLIS);
         }
     }
 
@@ -85,35 +85,35 @@ public final class DueClock {
     }
 
     /** Records the instant at which a due command was queued behind others. */
-    public void queued(long at) {
+    public void onQueued(long at) {
         if (at != queuedAt) {
             queuedAt = at;
-            notes.setInstant(at);
+            section.setInstant(at);
         }
     }
 
     /** Fires the lanes that are due, and the commands up to the {@link #limit}. */
-    public void fire(long now, Budget budget, Consumer<Due> action) {
-        boolean wasSetBack = endsAt - now > PAUSE_MILLIS;
+    public void fire(long now, WorkBudget budget, Consumer<DueEntry> action) {
+        boolean wasSetBack = endsAt - now > IDLE_TIMEOUT_MILLIS;
         if (now >= endsAt || wasSetBack) {
             endsAt = NONE;
         }
-        agenda.fire(limit(now), budget, action);
-        if (queuedAt != NONE && !agenda.isDue(queuedAt)) {
+        dueIndex.fire(limit(now), budget, action);
+        if (queuedAt != NONE && !dueIndex.isDue(queuedAt)) {
             queuedAt = NONE;
-            notes.setInstant(NONE);
+            section.setInstant(NONE);
         }
-        if (!agenda.isDue(now)) {
+        if (!dueIndex.isDue(now)) {
             endsAt = NONE;
         } else if (isCatchingUp()) {
-            agenda.fireWakes(now, budget, action);
+            dueIndex.fireLaneTimers(now, budget, action);
         }
     }
 
     /** When {@link #fire} is to be called next. */
     public long nextAt() {
-        return isCatchingUp() && !agenda.isDue(Math.max(readUpTo, queuedAt))
-                ? Math.min(endsAt, agenda.nextWakeAt())
-                : agenda.nextAt();
+        return isCatchingUp() && !dueIndex.isDue(Math.max(readUpTo, queuedAt))
+                ? Math.min(endsAt, dueIndex.nextWakeAt())
+                : dueIndex.nextAt();
     }
 }

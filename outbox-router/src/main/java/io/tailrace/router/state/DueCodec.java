@@ -15,63 +15,64 @@ import org.jspecify.annotations.Nullable;
  */
 final class DueCodec {
 
-    private static final int LAYOUT = 1;
+    private static final int FORMAT_VERSION = 1;
     private static final int LANE = 0;
     private static final int COMMAND = 1;
 
     private DueCodec() {}
 
     /** The fields of a command's position. */
-    record Position(long at, Place seq, int turn, String rowId) {
+    record Position(long at, Place seq, int revision, String rowId) {
 
         static Position of(Bytes position) {
             ByteReader in = new ByteReader(position);
-            long at = in.long8();
-            in.byte1();
-            return new Position(at, Place.unpacked(in.long8()), in.int4(), in.text());
+            long at = in.readLong();
+            in.readByte();
+            return new Position(at, Place.unpacked(in.readLong()), in.readVarint(), in.readString());
         }
     }
 
     static Bytes position(LaneKey lane, long at) {
-        return lane.writeTo(new ByteWriter(80).long8(at).byte1(LANE)).done();
+        return lane.writeTo(new ByteWriter(80).writeLong(at).writeByte(LANE)).toBytes();
     }
 
-    static Bytes position(Due.Command command) {
+    static Bytes position(DueEntry.Command command) {
         return new ByteWriter(80)
-                .long8(command.at())
-                .byte1(COMMAND)
-                .long8(command.seq().packed())
-                .varint(command.turn())
-                .text(command.rowId())
-                .done();
+                .writeLong(command.at())
+                .writeByte(COMMAND)
+                .writeLong(command.seq().packed())
+                .writeVarlong(command.revision())
+                .writeString(command.rowId())
+                .toBytes();
     }
 
     /** Sorts before all positions of an instant. */
     static Bytes first(long instant) {
-        return new ByteWriter(8).long8(instant).done();
+        return new ByteWriter(8).writeLong(instant).toBytes();
     }
 
     static long instant(Bytes position) {
-        return new ByteReader(position).long8();
+        return new ByteReader(position).readLong();
     }
 
     /** @param record of a command; null for the timer of a lane */
     static Bytes value(@Nullable RawRecord record) {
-        ByteWriter out = new ByteWriter(record == null ? 1 : 32 + record.sizeInBytes()).byte1(LAYOUT);
+        ByteWriter out = new ByteWriter(record == null ? 1 : 32 + record.sizeInBytes()).writeByte(FORMAT_VERSION);
         if (record != null) {
             LaneCodec.writeRecord(out, record);
         }
-        return out.done();
+        return out.toBytes();
     }
 
-    static Due due(Bytes position, Bytes value) {
+    static DueEntry decode(Bytes position, Bytes value) {
         ByteReader in = new ByteReader(position);
-        long at = in.long8();
-        if (in.byte1() == LANE) {
-            return new Due.Wake(at, LaneKey.read(in));
+        long at = in.readLong();
+        if (in.readByte() == LANE) {
+            return new DueEntry.LaneTimer(at, LaneKey.read(in));
         }
         Position fields = Position.of(position);
-        RawRecord record = LaneCodec.readRecord(new ByteReader(value).version(LAYOUT, "a scheduled command"));
-        return new Due.Command(at, fields.seq(), fields.turn(), fields.rowId(), record);
+        RawRecord record =
+                LaneCodec.readRecord(new ByteReader(value).readVersion(FORMAT_VERSION, "a scheduled command"));
+        return new DueEntry.Command(at, fields.seq(), fields.revision(), fields.rowId(), record);
     }
 }

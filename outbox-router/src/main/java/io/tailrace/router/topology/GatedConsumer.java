@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.Clients;
+import io.tailrace.broker.KafkaClients;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -18,26 +18,29 @@ import org.apache.kafka.common.TopicPartition;
  * <p>A paused Kafka Streams keeps polling and would buffer 1,000 records per partition, whatever their size. This
  * consumer then only maintains its group membership. Not thread-safe.
  */
-final class GatedConsumer extends Clients.ByteConsumer {
+final class GatedConsumer extends KafkaClients.ByteConsumer {
 
-    private final BooleanSupplier isShut;
+    private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
-    private final FirstOffsets firstOffsets;
+    private final RouterOffsetInitializer offsetInitializer;
     /** The partitions that Kafka Streams has paused, independently of the gate. */
-    private final Set<TopicPartition> paused = new HashSet<>();
+    private final Set<TopicPartition> pausedByStreams = new HashSet<>();
 
-    private boolean wasShut;
+    private boolean wasGatePaused;
 
     /**
      * @param beforeJoining runs before the consumer joins its group; may block or throw
-     * @param firstOffsets initializes topics that are added while the group has members
+     * @param offsetInitializer initializes topics that are added while the group has members
      */
     GatedConsumer(
-            Map<String, Object> settings, BooleanSupplier isShut, Runnable beforeJoining, FirstOffsets firstOffsets) {
+            Map<String, Object> settings,
+            BooleanSupplier isGatePaused,
+            Runnable beforeJoining,
+            RouterOffsetInitializer offsetInitializer) {
         super(settings);
-        this.isShut = isShut;
+        this.isGatePaused = isGatePaused;
         this.beforeJoining = beforeJoining;
-        this.firstOffsets = firstOffsets;
+        this.offsetInitializer = offsetInitializer;
     }
 
     @Override
@@ -47,7 +50,7 @@ final class GatedConsumer extends Clients.ByteConsumer {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
 
-                firstOffsets.ensure(partitions, GatedConsumer.this::commitSync);
+                offsetInitializer.ensureOffsets(partitions, GatedConsumer.this::commitSync);
                 listener.onPartitionsAssigned(partitions);
             }
 
@@ -65,29 +68,29 @@ final class GatedConsumer extends Clients.ByteConsumer {
 
     @Override
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
-        boolean shut = isShut.getAsBoolean();
-        if (shut) {
+        boolean gatePaused = isGatePaused.getAsBoolean();
+        if (gatePaused) {
             // Pause on every poll, because a rebalance may have assigned new partitions.
             super.pause(assignment());
-        } else if (wasShut) {
-            Set<TopicPartition> wanted = new HashSet<>(assignment());
-            wanted.removeAll(paused);
-            super.resume(wanted);
+        } else if (wasGatePaused) {
+            Set<TopicPartition> toResume = new HashSet<>(assignment());
+            toResume.removeAll(pausedByStreams);
+            super.resume(toResume);
         }
-        wasShut = shut;
+        wasGatePaused = gatePaused;
         return super.poll(timeout);
     }
 
     @Override
     public void pause(Collection<TopicPartition> partitions) {
-        paused.addAll(partitions);
+        pausedByStreams.addAll(partitions);
         super.pause(partitions);
     }
 
     @Override
     public void resume(Collection<TopicPartition> partitions) {
-        paused.removeAll(partitions);
-        if (!wasShut) {
+        pausedByStreams.removeAll(partitions);
+        if (!wasGatePaused) {
             super.resume(partitions);
         }
     }

@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.router.observe.RouterMetrics;
+import io.tailrace.router.metrics.RouterMetrics;
 import java.util.Optional;
 import org.apache.kafka.streams.KafkaStreams;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +26,12 @@ public final class IntakeGate {
     }
 
     /** Returns the reason for the pause; empty if not paused. */
-    public synchronized Optional<String> reason() {
+    public synchronized Optional<String> pauseReason() {
         return reason.isEmpty() ? Optional.empty() : Optional.of(reason);
     }
 
     /** Not synchronized, because every poll calls it. */
-    boolean isShut() {
+    boolean isPaused() {
         return !reason.isEmpty();
     }
 
@@ -44,21 +44,21 @@ public final class IntakeGate {
     }
 
     /** Pauses consumption. Logs only once, even if the reason changes. */
-    synchronized void shut(String why) {
-        boolean wasOpen = reason.isEmpty();
-        reason = why;
+    synchronized void pause(String newReason) {
+        boolean wasRunning = reason.isEmpty();
+        reason = newReason;
 
-        if (!wasOpen) {
+        if (!wasRunning) {
             return;
         }
-        LOG.warn("Router paused; rows use no attempts, and routing resumes once this is resolved: {}", why);
+        LOG.warn("Router paused; rows use no attempts, and routing resumes once this is resolved: {}", newReason);
         metrics.intakeStopped(true);
         if (streams != null) {
             streams.pause();
         }
     }
 
-    synchronized void open() {
+    synchronized void resume() {
         if (reason.isEmpty()) {
             return;
         }

@@ -3,11 +3,11 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.decode.RawRecord;
-import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.flow.Assembly;
-import io.tailrace.router.flow.Router;
+import io.tailrace.router.flow.RouterContext;
+import io.tailrace.router.flow.TaskRouter;
 import io.tailrace.router.lane.ByteStore;
-import io.tailrace.router.observe.TaskLanes;
+import io.tailrace.router.metrics.TaskLaneMetrics;
+import io.tailrace.router.output.OutgoingRecord;
 import java.time.Duration;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.Cancellable;
@@ -19,121 +19,127 @@ import org.apache.kafka.streams.processor.api.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Kafka Streams processor that passes a task's records and timer ticks to its {@link Router}.
+ * The Kafka Streams processor that passes a task's records and timer ticks to its {@link TaskRouter}.
  *
  * <p>It schedules one punctuator for the next due time instead of a fixed interval. Kafka Streams commits after every
  * punctuation, so a fixed interval would cost an idle router fifty transactions per second.
  */
-final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], Outgoing> {
+final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], OutgoingRecord> {
 
     /** Overdue rows are processed in the thread's next loop iteration. */
-    private static final long SHORTEST_ALARM_MILLIS = 1;
+    private static final long MIN_TIMER_MILLIS = 1;
 
     /** Bounds the delay in noticing a clock change. */
-    private static final long LONGEST_ALARM_MILLIS = 60_000;
+    private static final long MAX_TIMER_MILLIS = 60_000;
 
-    private static final Cancellable NOT_SET = () -> {};
+    private static final Cancellable NO_TIMER = () -> {};
 
-    private final Assembly assembly;
-    private @Nullable Router router;
-    private @Nullable TaskLanes counts;
-    private Cancellable alarm = NOT_SET;
-    private long alarmSetFor = Router.NOTHING_DUE;
+    private final RouterContext dependencies;
+    private @Nullable TaskRouter router;
+    private @Nullable TaskLaneMetrics laneMetrics;
+    private Cancellable timer = NO_TIMER;
+    private long timerDueMillis = TaskRouter.NOTHING_DUE;
 
-    RouterProcessor(Assembly assembly) {
-        this.assembly = assembly;
+    RouterProcessor(RouterContext dependencies) {
+        this.dependencies = dependencies;
     }
 
     @Override
-    public void init(ProcessorContext<byte[], Outgoing> context) {
+    public void init(ProcessorContext<byte[], OutgoingRecord> context) {
         super.init(context);
-        TaskLanes counted = assembly.metrics().opened();
+        TaskLaneMetrics taskMetrics = dependencies.metrics().registerTask();
 
-        counts = counted;
+        laneMetrics = taskMetrics;
         // A revived task still has a punctuator that refers to its previous Router.
-        alarm.cancel();
-        alarmSetFor = Router.NOTHING_DUE;
-        Router.Stores stores = new Router.Stores(
+        timer.cancel();
+        timerDueMillis = TaskRouter.NOTHING_DUE;
+        TaskRouter.Stores stores = new TaskRouter.Stores(
                 store(RouterTopology.LANE_STORE),
-                store(RouterTopology.PARKED_STORE),
+                store(RouterTopology.WAITING_STORE),
                 store(RouterTopology.DUE_STORE),
-                store(RouterTopology.PAST_STORE));
-        Router opened = new Router(assembly, stores, counted, this::forward, Thrown::isSystemic);
+                store(RouterTopology.HISTORY_STORE));
+        TaskRouter taskRouter =
+                new TaskRouter(dependencies, stores, taskMetrics, this::forward, FailureClassifier::isSystemic);
         if (StreamsConfig.AT_LEAST_ONCE.equals(context().appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG))) {
-            opened.storesMayBeTorn();
+            taskRouter.repairOnStart();
         }
-        router = opened;
-        setAlarm(opened);
+        router = taskRouter;
+        updateTimer(taskRouter);
     }
 
     @Override
     public void close() {
-        TaskLanes counted = counts;
-        if (counted != null) {
-            assembly.metrics().closed(counted);
+        TaskLaneMetrics taskMetrics = laneMetrics;
+        if (taskMetrics != null) {
+            dependencies.metrics().unregisterTask(taskMetrics);
         }
     }
 
     @Override
     public void process(Record<byte[], byte[]> record) {
-        Router opened = router;
-        RecordMetadata from = context().recordMetadata().orElse(null);
-        if (opened == null || from == null) {
+        TaskRouter taskRouter = router;
+        RecordMetadata metadata = context().recordMetadata().orElse(null);
+        if (taskRouter == null || metadata == null) {
             throw new IllegalStateException(
                     "the processor is not initialized, or the record did not come from a source topic");
         }
-        opened.take(assembly.rules()
-                .door()
+        taskRouter.process(dependencies
+                .rules()
+                .inputLimits()
                 .admit(new RawRecord(
-                        from.topic(),
-                        from.partition(),
-                        from.offset(),
+                        metadata.topic(),
+                        metadata.partition(),
+                        metadata.offset(),
                         bytes(record.key()),
                         bytes(record.value()),
-                        KafkaHeaders.from(record.headers()))));
-        setAlarm(opened);
+                        KafkaHeaders.fromKafka(record.headers()))));
+        updateTimer(taskRouter);
     }
 
-    private void ring(Router opened) {
+    private void onTimer(TaskRouter taskRouter) {
         // Punctuators repeat unless they are cancelled.
-        alarm.cancel();
-        alarmSetFor = Router.NOTHING_DUE;
-        opened.tick();
-        setAlarm(opened);
+        timer.cancel();
+        timerDueMillis = TaskRouter.NOTHING_DUE;
+        taskRouter.tick();
+        updateTimer(taskRouter);
     }
 
-    private void setAlarm(Router opened) {
-        long next = opened.nextDue();
-        if (next == alarmSetFor) {
+    private void updateTimer(TaskRouter taskRouter) {
+        long next = taskRouter.nextDue();
+        if (next == timerDueMillis) {
             return;
         }
-        alarm.cancel();
-        alarmSetFor = next;
-        alarm = next == Router.NOTHING_DUE ? NOT_SET : schedule(opened, next);
+        timer.cancel();
+        timerDueMillis = next;
+        timer = next == TaskRouter.NOTHING_DUE ? NO_TIMER : schedule(taskRouter, next);
     }
 
-    private Cancellable schedule(Router opened, long next) {
-        long now = assembly.clock().millis();
-        long wait = next <= now ? SHORTEST_ALARM_MILLIS : Math.min(next - now, LONGEST_ALARM_MILLIS);
-        return context().schedule(Duration.ofMillis(wait), PunctuationType.WALL_CLOCK_TIME, instant -> ring(opened));
+    private Cancellable schedule(TaskRouter taskRouter, long next) {
+        long now = dependencies.clock().millis();
+        long delayMillis = next <= now ? MIN_TIMER_MILLIS : Math.min(next - now, MAX_TIMER_MILLIS);
+        return context()
+                .schedule(
+                        Duration.ofMillis(delayMillis),
+                        PunctuationType.WALL_CLOCK_TIME,
+                        instant -> onTimer(taskRouter));
     }
 
     /**
      * Uses the current time as the timestamp, so that retention starts when the row is routed, however long it has
      * waited.
      */
-    private void forward(Outgoing outgoing) {
+    private void forward(OutgoingRecord outgoing) {
         Bytes key = outgoing.key();
         context()
                 .forward(new Record<>(
                         key == null ? null : key.array(),
                         outgoing,
-                        assembly.clock().millis(),
-                        KafkaHeaders.to(outgoing.headers())));
+                        dependencies.clock().millis(),
+                        KafkaHeaders.toKafka(outgoing.headers())));
     }
 
     private ByteStore store(String name) {
-        return new StreamsStore(context().getStateStore(name));
+        return new StreamsByteStore(context().getStateStore(name));
     }
 
     private static @Nullable Bytes bytes(byte @Nullable [] array) {

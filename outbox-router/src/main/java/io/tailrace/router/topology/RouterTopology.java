@@ -6,8 +6,8 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.flow.Assembly;
+import io.tailrace.router.flow.RouterContext;
+import io.tailrace.router.output.OutgoingRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,9 +49,9 @@ import org.jspecify.annotations.Nullable;
 public final class RouterTopology {
 
     static final String LANE_STORE = "lane";
-    static final String PARKED_STORE = "parked";
+    static final String WAITING_STORE = "parked";
     static final String DUE_STORE = "due";
-    static final String PAST_STORE = "past";
+    static final String HISTORY_STORE = "past";
 
     private static final String SOURCE = "rows";
     private static final String SUBSCRIPTIONS = "subscriptions";
@@ -60,35 +60,36 @@ public final class RouterTopology {
 
     private RouterTopology() {}
 
-    static Topology of(Assembly assembly) {
-        return of(assembly, Stores::persistentKeyValueStore);
+    static Topology build(RouterContext dependencies) {
+        return build(dependencies, Stores::persistentKeyValueStore);
     }
 
     /** @param stores returns the supplier for a store name */
-    static Topology of(Assembly assembly, Function<String, KeyValueBytesStoreSupplier> stores) {
+    static Topology build(RouterContext dependencies, Function<String, KeyValueBytesStoreSupplier> stores) {
         // Changelog records inherit this timestamp, and a cluster may reject old timestamps.
-        TimestampExtractor present = (record, partitionTime) -> assembly.clock().millis();
+        TimestampExtractor currentTime =
+                (record, partitionTime) -> dependencies.clock().millis();
         return new Topology()
                 .addSource(
                         (AutoOffsetReset) null,
                         SOURCE,
-                        present,
+                        currentTime,
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer(),
-                        sources(assembly.topics(), List.of()))
+                        inputTopics(dependencies.topics(), List.of()))
                 .addSource(
                         (AutoOffsetReset) null,
                         SUBSCRIPTIONS,
-                        present,
+                        currentTime,
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer(),
-                        retryOfSubscriptions(assembly.topics()))
-                .addProcessor(ROUTER, () -> new RouterProcessor(assembly), SOURCE, SUBSCRIPTIONS)
+                        subscriptionRetryPattern(dependencies.topics()))
+                .addProcessor(ROUTER, () -> new RouterProcessor(dependencies), SOURCE, SUBSCRIPTIONS)
                 .addStateStore(store(stores.apply(LANE_STORE)), ROUTER)
-                .addStateStore(store(stores.apply(PARKED_STORE)), ROUTER)
+                .addStateStore(store(stores.apply(WAITING_STORE)), ROUTER)
                 .addStateStore(store(stores.apply(DUE_STORE)), ROUTER)
-                .addStateStore(store(stores.apply(PAST_STORE)), ROUTER)
-                .<byte[], Outgoing>addSink(
+                .addStateStore(store(stores.apply(HISTORY_STORE)), ROUTER)
+                .<byte[], OutgoingRecord>addSink(
                         SINK,
                         (key, outgoing, context) -> outgoing.topic(),
                         new ByteArraySerializer(),
@@ -97,7 +98,7 @@ public final class RouterTopology {
     }
 
     /** Returns the router's input topics, which are co-partitioned. */
-    public static String[] sources(Topics topics, List<String> subscriptions) {
+    public static String[] inputTopics(Topics topics, List<String> subscriptions) {
         return Stream.concat(
                         Stream.of(
                                 topics.rawEvents(),
@@ -113,36 +114,38 @@ public final class RouterTopology {
      * configurations differ. Otherwise a member could be assigned a partition that it did not subscribe to, which
      * stalls the group.
      */
-    static Pattern retryOfSubscriptions(Topics topics) {
-        String own = topics.retry(Topics.EVENTS);
-        String namespace = own.substring(0, own.length() - (Topics.EVENTS + ".retry").length());
+    static Pattern subscriptionRetryPattern(Topics topics) {
+        String eventsRetry = topics.retry(Topics.EVENTS);
+        String namespace = eventsRetry.substring(0, eventsRetry.length() - (Topics.EVENTS + ".retry").length());
         return Pattern.compile(Pattern.quote(namespace)
                 + "(?!(?:raw|events|commands|audit)\\.)(?<subscription>[a-z][a-z0-9_-]{0,59})\\.retry");
     }
 
     /** Returns the topics with unlimited retention and the consumer groups that read them. */
-    public static Map<String, Trimmer.Readers> trimmed(TailraceConfig config) {
+    public static Map<String, TopicTrimmer.ReaderGroups> topicsToTrim(TailraceConfig config) {
         Topics topics = config.topicNames();
         Namespace namespace = config.namespace();
-        Trimmer.Readers router = new Trimmer.Readers(Set.of(namespace.routerApplicationId()), Set.of());
-        Map<String, Trimmer.Readers> readers = new HashMap<>();
+        TopicTrimmer.ReaderGroups router =
+                new TopicTrimmer.ReaderGroups(Set.of(namespace.routerApplicationId()), Set.of());
+        Map<String, TopicTrimmer.ReaderGroups> readers = new HashMap<>();
         readers.put(topics.retry(Topics.EVENTS), router);
         Stream.concat(Stream.of(Topics.COMMANDS), config.subscriptionNames().stream())
-                .forEach(x -> {
-                    readers.put(topics.retry(x), router);
+                .forEach(channel -> {
+                    readers.put(topics.retry(channel), router);
                     readers.put(
-                            topics.redelivery(x), ofEachSource(config, source -> namespace.executorGroup(x, source)));
+                            topics.redelivery(channel),
+                            readersPerSource(config, source -> namespace.executorGroup(channel, source)));
                 });
         if (config.redact().scrubs()) {
-            Trimmer.Readers scrubbers = ofEachSource(config, namespace::scrubGroup);
-            topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, Trimmer.Readers::and));
+            TopicTrimmer.ReaderGroups scrubbers = readersPerSource(config, namespace::scrubGroup);
+            topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, TopicTrimmer.ReaderGroups::merge));
         }
         return Map.copyOf(readers);
     }
 
     /** Includes the group name prefix, which matches the groups of sources that other processes serve. */
-    private static Trimmer.Readers ofEachSource(TailraceConfig config, UnaryOperator<String> group) {
-        return new Trimmer.Readers(
+    private static TopicTrimmer.ReaderGroups readersPerSource(TailraceConfig config, UnaryOperator<String> group) {
+        return new TopicTrimmer.ReaderGroups(
                 config.sources().stream()
                         .map(source -> group.apply(source.name()))
                         .collect(Collectors.toSet()),
@@ -152,7 +155,7 @@ public final class RouterTopology {
     /** Returns the specs of the stores' changelog topics, which must fit whole rows. */
     public static List<TopicSpec> changelogs(TailraceConfig config) {
         TopicsConfig topics = config.topics();
-        return Stream.of(LANE_STORE, PARKED_STORE, DUE_STORE, PAST_STORE)
+        return Stream.of(LANE_STORE, WAITING_STORE, DUE_STORE, HISTORY_STORE)
                 .map(store -> new TopicSpec(
                         "%s-%s-changelog".formatted(config.namespace().routerApplicationId(), store),
                         topics.partitions(),
@@ -164,7 +167,7 @@ public final class RouterTopology {
                 .toList();
     }
 
-    private static byte @Nullable [] valueOf(Outgoing outgoing) {
+    private static byte @Nullable [] valueOf(OutgoingRecord outgoing) {
         Bytes value = outgoing.value();
         return value == null ? null : value.array();
     }

@@ -5,7 +5,7 @@ import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.router.flow.Assembly;
+import io.tailrace.router.flow.RouterContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
@@ -25,76 +25,78 @@ public final class RunningTopology implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningTopology.class);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
-    private static final Duration JOURNAL_CHECK = Duration.ofSeconds(10);
+    private static final Duration JOURNAL_CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final KafkaStreams streams;
-    private final Outages outages;
+    private final StreamThreadFailureHandler failureHandler;
     private final PeriodicTask journalCheck;
     private final Runnable saveOffsets;
-    private final BiConsumer<State, String> state;
+    private final BiConsumer<State, String> healthListener;
 
     /**
      * Starts the stream threads.
      *
      * @param admin closed by the caller, after this object
      * @param destinations tracks rejected records and pauses consumption during outages
-     * @param firstOffsets initializes topics that are added while the group has members
-     * @param wouldStart repeats the startup checks; throws {@link io.tailrace.contract.StartRefused} if they fail
-     * @param state receives health changes, on the stream threads
+     * @param offsetInitializer initializes topics that are added while the group has members
+     * @param startupCheck repeats the startup checks; throws {@link io.tailrace.contract.StartRefused} if they fail
+     * @param healthListener receives health changes, on the stream threads
      * @throws io.tailrace.contract.StartRefused if the state directory is unusable
      */
     public RunningTopology(
-            Assembly assembly,
+            RouterContext dependencies,
             TailraceConfig config,
             Admin admin,
-            DestinationWatch destinations,
-            FirstOffsets firstOffsets,
-            Runnable wouldStart,
-            BiConsumer<State, String> state) {
-        this.state = state;
-        this.saveOffsets = () -> CheckpointWriter.afterStop(
+            DestinationMonitor destinations,
+            RouterOffsetInitializer offsetInitializer,
+            Runnable startupCheck,
+            BiConsumer<State, String> healthListener) {
+        this.healthListener = healthListener;
+        this.saveOffsets = () -> CheckpointWriter.saveAtShutdown(
                 config, List.of(new OffsetCheckpoint(config, config.namespace().routerApplicationId())));
-        this.outages = new Outages(
-                wouldStart,
-                new Membership(admin, config)::leave,
-                state,
+        this.failureHandler = new StreamThreadFailureHandler(
+                startupCheck,
+                new RouterGroupMembership(admin, config)::removeMember,
+                healthListener,
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-        LocalState stores = LocalState.of(config);
+        RouterStateDirectory stateDirectory = RouterStateDirectory.prepare(config);
         Properties settings = StreamsSettings.of(config);
         settings.put(
                 StreamsConfig.STATE_CLEANUP_DIR_MAX_AGE_MS_CONFIG,
-                LocalState.oldest(admin, RouterTopology.changelogs(config)).toMillis());
+                RouterStateDirectory.maxStoreAge(admin, RouterTopology.changelogs(config))
+                        .toMillis());
         IntakeGate gate = destinations.gate();
         try {
             this.streams = new KafkaStreams(
-                    RouterTopology.of(assembly),
+                    RouterTopology.build(dependencies),
                     settings,
-                    new StreamClients(gate, destinations.refusals(), outages, firstOffsets, config),
-                    new SteadyTime(Time.SYSTEM));
-        } catch (StreamsException failed) {
-            throw stores.explain(failed);
+                    new RouterClientSupplier(
+                            gate, destinations.rejections(), failureHandler, offsetInitializer, config),
+                    new MonotonicTime(Time.SYSTEM));
+        } catch (StreamsException e) {
+            throw stateDirectory.translateError(e);
         }
-        streams.setUncaughtExceptionHandler(outages);
-        streams.setStateListener((now, before) -> changed(now));
+        streams.setUncaughtExceptionHandler(failureHandler);
+        streams.setStateListener((newState, oldState) -> onStateChange(newState));
         gate.attach(streams);
         try {
             streams.start();
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             streams.close(Duration.ZERO);
-            throw failed;
+            throw e;
         }
-        stores.started();
+        stateDirectory.restoreModifiedTimes();
         this.journalCheck = new PeriodicTask(
                 "offset journal",
-                JOURNAL_CHECK,
-                JOURNAL_CHECK,
-                () -> firstOffsets.journal().repair(admin));
+                JOURNAL_CHECK_INTERVAL,
+                JOURNAL_CHECK_INTERVAL,
+                () -> offsetInitializer.journal().recreateIfDeleted(admin));
     }
 
     /** Stops the threads and saves the offset checkpoint. The next partition owner repeats any uncommitted work. */
     @Override
     public void close() {
-        outages.close();
+        failureHandler.close();
         journalCheck.close();
         if (streams.close(STOP_TIMEOUT)) {
             saveOffsets.run();
@@ -103,15 +105,16 @@ public final class RunningTopology implements AutoCloseable {
         }
     }
 
-    private void changed(KafkaStreams.State now) {
-        switch (now) {
+    private void onStateChange(KafkaStreams.State newState) {
+        switch (newState) {
             case RUNNING -> {
-                outages.over();
-                state.accept(State.READY, "");
+                failureHandler.onRunning();
+                healthListener.accept(State.READY, "");
             }
-            case REBALANCING -> state.accept(State.STARTING, "rebalancing partitions and restoring state stores");
-            case ERROR -> state.accept(State.FAILED, "all stream threads have failed");
-            default -> LOG.debug("Kafka Streams is {}", now);
+            case REBALANCING ->
+                healthListener.accept(State.STARTING, "rebalancing partitions and restoring state stores");
+            case ERROR -> healthListener.accept(State.FAILED, "all stream threads have failed");
+            default -> LOG.debug("Kafka Streams is {}", newState);
         }
     }
 }

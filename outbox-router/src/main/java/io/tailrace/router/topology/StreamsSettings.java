@@ -21,27 +21,27 @@ final class StreamsSettings {
 
     private static final int POLL_MILLIS = 10;
 
-    /** A send to a deleted topic blocks the stream thread for this long. {@link DestinationWatch} makes that rare. */
+    /** A send to a deleted topic blocks the stream thread for this long. {@link DestinationMonitor} makes that rare. */
     private static final int MAX_BLOCK_MILLIS = 10_000;
 
     /**
      * An unacknowledged send aborts its transaction after this time. All rows of a thread wait this long if a topic is
      * deleted between its last check and a send.
      */
-    private static final int DELIVERY_MILLIS = 12_000;
+    private static final int DELIVERY_TIMEOUT_MILLIS = 12_000;
 
-    private static final int REQUEST_MILLIS = 10_000;
+    private static final int REQUEST_TIMEOUT_MILLIS = 10_000;
 
     /** The maximum time until the group leader discovers a new subscription's topic. */
-    private static final int METADATA_MILLIS = 60_000;
+    private static final int METADATA_MAX_AGE_MILLIS = 60_000;
 
     /** Added to the commit interval. A transaction left open by a crash blocks readers until it times out. */
-    private static final int TRANSACTION_MILLIS = 10_000;
+    private static final int TRANSACTION_MARGIN_MILLIS = 10_000;
 
-    /** Local stores are reusable for half of this time; see {@link LocalState}. */
-    private static final long TOMBSTONES_MILLIS = Duration.ofDays(7).toMillis();
+    /** Local stores are reusable for half of this time; see {@link RouterStateDirectory}. */
+    private static final long TOMBSTONE_RETENTION_MILLIS = Duration.ofDays(7).toMillis();
 
-    private static final long LEAST_BUFFER_BYTES = 32L << 20;
+    private static final long MIN_BUFFER_BYTES = 32L << 20;
 
     private static final int BATCH_BYTES = 128 * 1024;
 
@@ -65,46 +65,47 @@ final class StreamsSettings {
                 StreamsConfig.NUM_STREAM_THREADS_CONFIG, router.threads(),
                 StreamsConfig.STATE_DIR_CONFIG, router.stateDirectory().toString(),
                 StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0L,
-                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG, BoundedRocksDb.class,
+                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG, BoundedRocksDbConfig.class,
                 StreamsConfig.REPLICATION_FACTOR_CONFIG, config.topics().replication(),
                 // Order across topics is not relied on, so no topic waits for another.
                 StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
-        consumer(settings, config);
-        producer(settings, config.topics().maxRequestBytes());
+        configureConsumer(settings, config);
+        configureProducer(settings, config.topics().maxRequestBytes());
         settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG),
-                TRANSACTION_MILLIS + (int) router.commitInterval().toMillis());
+                TRANSACTION_MARGIN_MILLIS + (int) router.commitInterval().toMillis());
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
         // Kafka Streams must create the changelogs with the settings that later starts verify.
         TopicSpec changelog = RouterTopology.changelogs(config).get(0);
         changelog
                 .settingsToCreate()
                 .forEach((setting, value) -> settings.put(StreamsConfig.topicPrefix(setting), value));
-        settings.put(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONES_MILLIS);
+        settings.put(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONE_RETENTION_MILLIS);
         return settings;
     }
 
-    private static void consumer(Properties settings, TailraceConfig config) {
+    private static void configureConsumer(Properties settings, TailraceConfig config) {
         settings.put(StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
         // Main consumer only: Tailrace commits the initial offsets, and a lost offset must not be reset silently.
         settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
         settings.put(
-                StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG), Membership.instance(config));
+                StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG),
+                RouterGroupMembership.instanceIdPrefix(config));
         settings.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, "classic");
-        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.METADATA_MAX_AGE_CONFIG), METADATA_MILLIS);
+        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.METADATA_MAX_AGE_CONFIG), METADATA_MAX_AGE_MILLIS);
     }
 
-    private static void producer(Properties settings, int maxRequestBytes) {
+    private static void configureProducer(Properties settings, int maxRequestBytes) {
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), MAX_BLOCK_MILLIS);
-        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_MILLIS);
-        settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_TIMEOUT_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
         // The producer rejects a record that exceeds its buffer as too large.
         settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.BUFFER_MEMORY_CONFIG),
-                Math.max(LEAST_BUFFER_BYTES, 2L * maxRequestBytes));
+                Math.max(MIN_BUFFER_BYTES, 2L * maxRequestBytes));
     }
 
     private static int lingerMillis(Guarantee guarantee) {

@@ -31,8 +31,8 @@ class LanePropertiesTest {
      * may be dispatched twice only after an early or missing reply.
      */
     @Property(tries = 300)
-    void aSubscriptionsLaneReleasesWhatTheNaiveOneDoesAndLosesNothing(@ForAll long seed) {
-        new World(new Random(seed)).run();
+    void subscriptionLaneMatchesReferenceModel(@ForAll long seed) {
+        new Simulation(new Random(seed)).run();
     }
 
     /**
@@ -40,32 +40,32 @@ class LanePropertiesTest {
      * letter.
      */
     @Property(tries = 300)
-    void theRoutersOwnRowsComeOutInOrderEachOnce(@ForAll long seed) {
+    void eventsAreDeliveredOnceInOrder(@ForAll long seed) {
         Random random = new Random(seed);
-        InMemory stores = new InMemory();
-        Lanes lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+        InMemoryLaneStores stores = new InMemoryLaneStores();
+        LaneScheduler lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
         List<Long> delivered = new ArrayList<>();
         Set<Long> dead = new HashSet<>();
-        Releaser attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
+        RowDispatcher attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
         long now = 0;
         long rows = 5 + random.nextInt(40);
         for (long offset = 0; offset < rows; offset++) {
             LaneRow row = LaneRow.fresh(new Place(1, offset), RECORD);
             if (lanes.isBlocked(LANE)) {
-                InMemory.take(
+                InMemoryLaneStores.apply(
                         lanes, LANE, LaneEvent.of(Kind.ARRIVED, row.place(), 0, RECORD), now, attempt, budget(random));
             } else {
                 LaneEvent outcome = attempt(row, random, delivered, dead, now);
                 if (outcome.kind() == Kind.FAILED) {
-                    InMemory.take(lanes, LANE, outcome, now, attempt, budget(random));
+                    InMemoryLaneStores.apply(lanes, LANE, outcome, now, attempt, budget(random));
                 }
             }
             now += random.nextInt(30);
-            wakeAll(lanes, stores, now, attempt, random);
+            fireTimers(lanes, stores, now, attempt, random);
         }
         for (int tick = 0; tick < 10_000 && !stores.isEmpty(); tick++) {
             now += 10;
-            wakeAll(lanes, stores, now, attempt, random);
+            fireTimers(lanes, stores, now, attempt, random);
         }
         assertThat(stores.isEmpty()).isTrue();
         assertThat(delivered).isSorted().doesNotHaveDuplicates();
@@ -73,74 +73,75 @@ class LanePropertiesTest {
     }
 
     private static LaneEvent attempt(LaneRow row, Random random, List<Long> delivered, Set<Long> dead, long now) {
-        int turn = row.standing().turn();
+        int revision = row.status().revision();
         int dice = random.nextInt(10);
         if (dice < 5) {
             delivered.add(row.place().offset());
-            return LaneEvent.of(Kind.DONE, row.place(), turn, RECORD);
+            return LaneEvent.of(Kind.DONE, row.place(), revision, RECORD);
         }
         if (dice < 6) {
             assertThat(dead.add(row.place().offset())).isTrue();
-            return LaneEvent.of(Kind.DEAD, row.place(), turn, RECORD);
+            return LaneEvent.of(Kind.DEAD, row.place(), revision, RECORD);
         }
-        long until = Math.max(now, row.standing().notBefore()) + random.nextInt(100);
-        return new LaneEvent(Kind.FAILED, row.place(), turn + 1, until, turn + 1, 0, RECORD);
+        long until = Math.max(now, row.status().notBefore()) + random.nextInt(100);
+        return new LaneEvent(Kind.FAILED, row.place(), revision + 1, until, revision + 1, 0, RECORD);
     }
 
-    private static void wakeAll(Lanes lanes, InMemory stores, long now, Releaser releaser, Random random) {
+    private static void fireTimers(
+            LaneScheduler lanes, InMemoryLaneStores stores, long now, RowDispatcher dispatcher, Random random) {
         for (int left = 50; left > 0; left--) {
             Lane lane = stores.get(LANE);
-            if (lane == null || stores.due(now) == null) {
+            if (lane == null || stores.pollDueTimer(now) == null) {
                 return;
             }
-            lanes.wake(LANE, lane.wakeAt(), now, releaser, budget(random));
+            lanes.onTimer(LANE, lane.wakeAt(), now, dispatcher, budget(random));
         }
     }
 
     /** Sometimes one row, so that ticks end in the middle of a lane. */
-    private static Budget budget(Random random) {
-        return new Budget(random.nextInt(4) == 0 ? 1 : 1_000, 1_000, () -> 0);
+    private static WorkBudget budget(Random random) {
+        return new WorkBudget(random.nextInt(4) == 0 ? 1 : 1_000, 1_000, () -> 0);
     }
 
     /**
      * Simulates an executor, its table, and the retry and redelivery topics around the real lane and the reference
      * model.
      */
-    private static final class World {
+    private static final class Simulation {
 
         private static final class Row {
             final Place place;
-            int turn;
+            int revision;
             boolean isWaiting;
             boolean isDone;
             boolean isDead;
             long notBefore;
-            Kind lastWord = Kind.BEHIND;
+            Kind lastReply = Kind.BLOCKED;
 
             Row(Place place) {
                 this.place = place;
             }
         }
 
-        private record Release(Place place, int turn) {}
+        private record Dispatch(Place place, int revision) {}
 
         private final Random random;
-        private final InMemory stores = new InMemory();
-        private final Lanes lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
-        private final NaiveLane naive = new NaiveLane(WINDOW);
+        private final InMemoryLaneStores stores = new InMemoryLaneStores();
+        private final LaneScheduler lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+        private final ReferenceLane model = new ReferenceLane(WINDOW);
         private final TreeMap<Place, Row> table = new TreeMap<>();
         private final List<LaneEvent> retryTopic = new ArrayList<>();
-        private List<Release> redeliveryTopic = new ArrayList<>();
-        private final Set<Release> allowedTwice = new HashSet<>();
+        private List<Dispatch> redeliveryTopic = new ArrayList<>();
+        private final Set<Dispatch> allowedTwice = new HashSet<>();
         private int read;
         private int redelivered;
         private int committed;
-        private boolean isLosing;
+        private boolean dropsReplies;
         private long now = 100_000_000;
-        private Runnable lastCommit = () -> {};
-        private List<Place> released = new ArrayList<>();
+        private Runnable rollback = () -> {};
+        private List<Place> dispatched = new ArrayList<>();
 
-        World(Random random) {
+        Simulation(Random random) {
             this.random = random;
         }
 
@@ -150,20 +151,20 @@ class LanePropertiesTest {
             for (int step = 0; step < 3_000; step++) {
                 int dice = random.nextInt(10);
                 if (dice < 2 && table.size() < rows) {
-                    direct(new Place(1, table.size()));
+                    deliverNewRow(new Place(1, table.size()));
                 } else if (dice < 5) {
-                    hear();
+                    consumeReply();
                 } else if (dice < 7) {
-                    isLosing = random.nextInt(10) == 0;
+                    dropsReplies = random.nextInt(10) == 0;
                     execute();
-                    isLosing = false;
+                    dropsReplies = false;
                 } else if (dice < 8 && random.nextInt(10) == 0) {
-                    requeue();
+                    replay();
                 } else if (dice < 9) {
                     now += random.nextInt(60);
                     tick();
                 } else if (random.nextInt(5) == 0) {
-                    lastCommit.run();
+                    rollback.run();
                     // The restarted router would detect a clock rollback since the commit.
                     lanes.wakeAll(any -> true, now);
                 } else if (random.nextInt(50) == 0) {
@@ -175,15 +176,15 @@ class LanePropertiesTest {
                     commit();
                 }
             }
-            settle();
+            drain();
         }
 
         /** Stops crashes and lost replies, and runs until all rows have finished. */
-        private void settle() {
-            isLosing = false;
+        private void drain() {
+            dropsReplies = false;
             for (int step = 0; step < 20_000; step++) {
                 while (read < retryTopic.size()) {
-                    hear();
+                    consumeReply();
                 }
                 commit();
                 while (redelivered < committed) {
@@ -196,56 +197,56 @@ class LanePropertiesTest {
                 tick();
             }
             assertThat(stores.isEmpty()).as("stores are empty").isTrue();
-            assertThat(naive.isEmpty()).isTrue();
+            assertThat(model.isEmpty()).isTrue();
             assertThat(table.values()).allMatch(row -> row.isDone || row.isDead);
-            Set<Release> once = new HashSet<>();
-            assertThat(redeliveryTopic).allMatch(release -> once.add(release) || allowedTwice.contains(release));
+            Set<Dispatch> once = new HashSet<>();
+            assertThat(redeliveryTopic).allMatch(dispatch -> once.add(dispatch) || allowedTwice.contains(dispatch));
         }
 
         /** Delivers a new row to the executor directly from the source topic. */
-        private void direct(Place place) {
+        private void deliverNewRow(Place place) {
             Row row = new Row(place);
             table.put(place, row);
-            if (random.nextInt(3) == 0 || isBehind(row)) {
+            if (random.nextInt(3) == 0 || isBlocked(row)) {
                 attempt(row);
             } else {
                 row.isDone = true;
             }
         }
 
-        private boolean isBehind(Row row) {
+        private boolean isBlocked(Row row) {
             return table.headMap(row.place).values().stream().anyMatch(before -> before.isWaiting);
         }
 
         private void attempt(Row row) {
-            if (isBehind(row)) {
+            if (isBlocked(row)) {
                 row.isWaiting = true;
-                row.turn++;
-                say(row, Kind.BEHIND, 0);
+                row.revision++;
+                reply(row, Kind.BLOCKED, 0);
                 return;
             }
             int dice = random.nextInt(10);
             if (dice < 4) {
                 row.isWaiting = true;
-                row.turn++;
-                say(row, Kind.FAILED, random.nextInt(200));
+                row.revision++;
+                reply(row, Kind.FAILED, random.nextInt(200));
             } else if (dice < 5) {
                 row.isWaiting = false;
                 row.isDead = true;
-                row.turn++;
-                say(row, Kind.DEAD, 0);
+                row.revision++;
+                reply(row, Kind.DEAD, 0);
             } else {
                 row.isWaiting = false;
                 row.isDone = true;
-                say(row, Kind.DONE, 0);
+                reply(row, Kind.DONE, 0);
             }
         }
 
-        private void say(Row row, Kind kind, long wait) {
-            row.lastWord = kind;
+        private void reply(Row row, Kind kind, long wait) {
+            row.lastReply = kind;
             row.notBefore = now + wait;
-            LaneEvent event = new LaneEvent(kind, row.place, row.turn, now + wait, 0, 0, RECORD);
-            if (isLosing) {
+            LaneEvent event = new LaneEvent(kind, row.place, row.revision, now + wait, 0, 0, RECORD);
+            if (dropsReplies) {
                 return;
             }
             retryTopic.add(event);
@@ -259,74 +260,75 @@ class LanePropertiesTest {
             if (redelivered == committed) {
                 return;
             }
-            Release release = redeliveryTopic.get(redelivered++);
-            Row row = table.get(release.place());
+            Dispatch dispatch = redeliveryTopic.get(redelivered++);
+            Row row = table.get(dispatch.place());
             if (row == null) {
-                throw new AssertionError("dispatched an unknown row: " + release);
+                throw new AssertionError("dispatched an unknown row: " + dispatch);
             }
             if (row.isDone) {
-                say(row, Kind.DONE, 0);
-            } else if (row.turn > release.turn() || row.isDead) {
+                reply(row, Kind.DONE, 0);
+            } else if (row.revision > dispatch.revision() || row.isDead) {
                 // Another worker already handled this revision, so repeat its outcome.
-                retryTopic.add(new LaneEvent(row.lastWord, row.place, row.turn, row.notBefore, 0, 0, RECORD));
+                retryTopic.add(new LaneEvent(row.lastReply, row.place, row.revision, row.notBefore, 0, 0, RECORD));
             } else if (random.nextInt(12) == 0) {
-                allowedTwice.add(release);
-                retryTopic.add(new LaneEvent(Kind.EARLY, row.place, row.turn, now + random.nextInt(50), 0, 0, RECORD));
+                allowedTwice.add(dispatch);
+                retryTopic.add(
+                        new LaneEvent(Kind.EARLY, row.place, row.revision, now + random.nextInt(50), 0, 0, RECORD));
             } else {
                 attempt(row);
             }
         }
 
-        private void requeue() {
+        private void replay() {
             table.values().stream().filter(row -> row.isDead).findFirst().ifPresent(row -> {
                 row.isDead = false;
                 row.isWaiting = true;
-                row.turn++;
-                say(row, Kind.REPLAYED, 0);
+                row.revision++;
+                reply(row, Kind.REPLAYED, 0);
             });
         }
 
         /** The router reads a record of the retry topic. */
-        private void hear() {
+        private void consumeReply() {
             if (read == retryTopic.size()) {
                 return;
             }
             LaneEvent event = retryTopic.get(read++);
-            released = new ArrayList<>();
-            InMemory.take(lanes, LANE, event, now, this::release, new Budget(1_000, 1_000, () -> 0));
-            assertThat(released).as("after %s", event).isEqualTo(naive.take(event, now));
+            dispatched = new ArrayList<>();
+            InMemoryLaneStores.apply(lanes, LANE, event, now, this::dispatch, new WorkBudget(1_000, 1_000, () -> 0));
+            assertThat(dispatched).as("after %s", event).isEqualTo(model.apply(event, now));
         }
 
         private void tick() {
-            released = new ArrayList<>();
+            dispatched = new ArrayList<>();
             Lane lane = stores.get(LANE);
-            if (lane != null && stores.due(now) != null) {
-                lanes.wake(LANE, lane.wakeAt(), now, this::release, new Budget(1_000, 1_000, () -> 0));
+            if (lane != null && stores.pollDueTimer(now) != null) {
+                lanes.onTimer(LANE, lane.wakeAt(), now, this::dispatch, new WorkBudget(1_000, 1_000, () -> 0));
             }
-            assertThat(released).as("at %d", now).isEqualTo(naive.release(now));
+            assertThat(dispatched).as("at %d", now).isEqualTo(model.dispatchDueRows(now));
         }
 
-        private Optional<LaneEvent> release(LaneKey key, LaneRow row) {
-            released.add(row.place());
-            if (row.state() == RowState.RELEASED) {
-                allowedTwice.add(new Release(row.place(), row.standing().turn()));
+        private Optional<LaneEvent> dispatch(LaneKey key, LaneRow row) {
+            dispatched.add(row.place());
+            if (row.state() == RowState.DISPATCHED) {
+                allowedTwice.add(new Dispatch(row.place(), row.status().revision()));
             }
-            redeliveryTopic.add(new Release(row.place(), row.standing().turn()));
+            redeliveryTopic.add(new Dispatch(row.place(), row.status().revision()));
             return Optional.empty();
         }
 
         /** Commits the input offset, the stores and the dispatches atomically. Executors see only committed dispatches. */
         private void commit() {
-            Runnable storesThen = stores.snapshot();
-            Runnable naiveThen = naive.snapshot();
-            int readThen = read;
-            int releasedThen = redeliveryTopic.size();
-            committed = releasedThen;
-            lastCommit = () -> {
-                storesThen.run();
-                naiveThen.run();
-                read = readThen;
-                redeliveryTopic = new ArrayList<>(redeliveryTopic.subList(0, releasedThen));
+            Runnable restoreStores = stores.snapshot();
+            Runnable restoreModel = model.snapshot();
+            int savedOffset = read;
+            int savedDispatchCount = redeliveryTopic.size();
+            committed = savedDispatchCount;
+            rollback = () -> {
+                restoreStores.run();
+                restoreModel.run();
+                read = savedOffset;
+                redeliveryTopic = new ArrayList<>(redeliveryTopic.subList(0, savedDispatchCount));
                 // A snapshot is used up when it is restored.
                 commit();
             };

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.RecordKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests the dispatch order of overdue commands. Times are seconds after {@link Rig#START}. */
+/** Tests the dispatch order of overdue commands. Times are seconds after {@link RouterTestDriver#START}. */
 class DueOrderTest {
 
     private static final String COMMANDS = "shop.commands";
@@ -19,110 +19,117 @@ class DueOrderTest {
 
     @Test
     void dispatchesBacklogInDueOrder() {
-        try (Rig rig = new Rig(CONTEXT)) {
-            rig.pass(HOUR);
-            command(rig, "at 180", 1, 180);
-            command(rig, "at 60", 2, 60);
-            rig.pass(Duration.ofSeconds(1));
-            command(rig, "at 120", 3, 120);
-            command(rig, "committed at 90", 90, 4);
-            command(rig, "at 150", 91, 150);
-            rig.pass(Duration.ofSeconds(2));
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            driver.advance(HOUR);
+            command(driver, "at 180", 1, 180);
+            command(driver, "at 60", 2, 60);
+            driver.advance(Duration.ofSeconds(1));
+            command(driver, "at 120", 3, 120);
+            command(driver, "committed at 90", 90, 4);
+            command(driver, "at 150", 91, 150);
+            driver.advance(Duration.ofSeconds(2));
 
-            assertThat(rig.ids(COMMANDS)).containsExactly("at 60", "committed at 90", "at 120", "at 150", "at 180");
+            assertThat(driver.readIds(COMMANDS))
+                    .containsExactly("at 60", "committed at 90", "at 120", "at 150", "at 180");
         }
     }
 
     @Test
     void storedCommandWaitsForBacklogAfterRestart() {
-        CopiedStores stores;
-        try (Rig rig = new Rig(CONTEXT)) {
-            command(rig, "stored", 0, 180);
-            stores = rig.copy();
+        PreloadedStores stores;
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            command(driver, "stored", 0, 180);
+            stores = driver.copyStores();
         }
-        try (Rig rig = new Rig(stores, new Rig.Instance(List.of(), Rig.MAX_BYTES, true))) {
-            rig.clock.advance(HOUR);
-            command(rig, "earlier", 10, 60);
-            command(rig, "later", 200, 200);
+        try (RouterTestDriver driver = new RouterTestDriver(
+                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+            driver.clock.advance(HOUR);
+            command(driver, "earlier", 10, 60);
+            command(driver, "later", 200, 200);
 
-            assertThat(rig.ids(COMMANDS)).containsExactly("earlier", "stored", "later");
+            assertThat(driver.readIds(COMMANDS)).containsExactly("earlier", "stored", "later");
         }
     }
 
     @Test
     void commandsWithoutRunAtKeepCommitOrderAfterBurst() {
-        try (Rig rig = new Rig(CONTEXT)) {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             for (int n = 0; n < 300; n++) {
-                command(rig, "burst " + n, 0, 10);
+                command(driver, "burst " + n, 0, 10);
             }
-            rig.clock.advance(Duration.ofSeconds(20));
-            command(rig, "short transaction", 19, 18);
-            command(rig, "long transaction", 20, 5);
-            rig.pass(HOUR);
+            driver.clock.advance(Duration.ofSeconds(20));
+            command(driver, "short transaction", 19, 18);
+            command(driver, "long transaction", 20, 5);
+            driver.advance(HOUR);
 
-            assertThat(rig.ids(COMMANDS)).endsWith("burst 299", "short transaction", "long transaction");
+            assertThat(driver.readIds(COMMANDS)).endsWith("burst 299", "short transaction", "long transaction");
         }
     }
 
     @Test
     void delayedCommandDoesNotOvertakeEarlierCommitAfterBurst() {
-        try (Rig rig = new Rig(CONTEXT)) {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             for (int n = 0; n < 300; n++) {
-                command(rig, "burst " + n, 0, 10);
+                command(driver, "burst " + n, 0, 10);
             }
-            rig.clock.advance(Duration.ofSeconds(20));
-            command(rig, "at once", 17, 17);
-            command(rig, "a second later", 17, 18);
-            rig.pass(HOUR);
+            driver.clock.advance(Duration.ofSeconds(20));
+            command(driver, "at once", 17, 17);
+            command(driver, "a second later", 17, 18);
+            driver.advance(HOUR);
 
-            assertThat(rig.ids(COMMANDS)).endsWith("burst 299", "at once", "a second later");
+            assertThat(driver.readIds(COMMANDS)).endsWith("burst 299", "at once", "a second later");
         }
     }
 
     @Test
     void backlogDelaysCommandsAtMostOneMinuteAndNeverRetries() {
-        try (Rig rig = new Rig(CONTEXT)) {
-            rig.pass(HOUR);
-            command(rig, "overdue", 0, 1_000);
-            rig.answer(Kind.FAILED, "retry", "other", 1, "1:10", Map.of(HeaderName.WAIT, "500"));
-            rig.pass(Duration.ofMillis(500));
-            assertThat(rig.ids("shop.commands.redelivery")).containsExactly("retry");
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            driver.advance(HOUR);
+            command(driver, "overdue", 0, 1_000);
+            driver.reply(RecordKind.FAILED, "retry", "other", 1, "1:10", Map.of(HeaderName.WAIT, "500"));
+            driver.advance(Duration.ofMillis(500));
+            assertThat(driver.readIds("shop.commands.redelivery")).containsExactly("retry");
 
             for (int second = 1; second <= 60; second++) {
-                command(rig, "backlog", second, second);
-                assertThat(rig.ids(COMMANDS)).containsExactly("backlog");
-                rig.pass(Duration.ofSeconds(1));
+                command(driver, "backlog", second, second);
+                assertThat(driver.readIds(COMMANDS)).containsExactly("backlog");
+                driver.advance(Duration.ofSeconds(1));
             }
-            assertThat(rig.ids(COMMANDS)).containsExactly("overdue");
+            assertThat(driver.readIds(COMMANDS)).containsExactly("overdue");
         }
     }
 
     @Test
     void commandFromEarlierEpochGetsPlaceInCurrentEpoch() {
-        CopiedStores stores;
-        try (Rig rig = new Rig(CONTEXT)) {
-            command(rig, "old", 0, 60);
-            rig.pipe(rig.topics.rawCommands(), headers("new", 0, 0).with(HeaderName.SEQ, "2"), "k", "{}");
-            stores = rig.copy();
+        PreloadedStores stores;
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            command(driver, "old", 0, 60);
+            driver.pipe(driver.topics.rawCommands(), headers("new", 0, 0).with(HeaderName.SEQ, "2"), "k", "{}");
+            stores = driver.copyStores();
         }
-        try (Rig rig = new Rig(stores, new Rig.Instance(List.of(), Rig.MAX_BYTES, true))) {
-            rig.pass(HOUR);
-            rig.pass(HOUR);
+        try (RouterTestDriver driver = new RouterTestDriver(
+                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+            driver.advance(HOUR);
+            driver.advance(HOUR);
 
-            assertThat(rig.read(COMMANDS))
+            assertThat(driver.read(COMMANDS))
                     .extracting(out -> out.text(HeaderName.SEQ))
                     .containsExactly("2:0");
         }
     }
 
-    private static void command(Rig rig, String id, int committed, int runAt) {
-        rig.pipe(rig.topics.rawCommands(), headers(id, committed, runAt), "k", "{}");
+    private static void command(RouterTestDriver driver, String id, int committed, int runAt) {
+        driver.pipe(driver.topics.rawCommands(), headers(id, committed, runAt), "k", "{}");
     }
 
     private static Headers headers(String id, int committed, int runAt) {
-        return Rig.raw(id, "ship-order", "k", Kind.COMMAND).toBuilder()
-                .put(HeaderName.CE_TIME, Rig.START.plusSeconds(committed).toString())
-                .put(HeaderName.NOT_BEFORE, Rig.START.plusSeconds(runAt).toEpochMilli())
+        return RouterTestDriver.rawHeaders(id, "ship-order", "k", RecordKind.COMMAND).toBuilder()
+                .put(
+                        HeaderName.CE_TIME,
+                        RouterTestDriver.START.plusSeconds(committed).toString())
+                .put(
+                        HeaderName.NOT_BEFORE,
+                        RouterTestDriver.START.plusSeconds(runAt).toEpochMilli())
                 .build();
     }
 }

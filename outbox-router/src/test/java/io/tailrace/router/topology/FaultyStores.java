@@ -55,8 +55,8 @@ final class FaultyStores implements Function<String, KeyValueBytesStoreSupplier>
                     }
                     try {
                         return method.invoke(store, arguments);
-                    } catch (InvocationTargetException thrown) {
-                        throw thrown.getCause();
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
                     }
                 });
     }

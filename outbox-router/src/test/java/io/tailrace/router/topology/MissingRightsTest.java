@@ -7,8 +7,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.Clients;
-import io.tailrace.broker.HiddenTopics;
+import io.tailrace.broker.HiddenTopicReporter;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscribedTopics;
@@ -49,26 +49,26 @@ class MissingRightsTest {
     void logsEachUntrimmableTopicOnceAndTrimsOthers(Stack stack) throws Exception {
         List<String> topics =
                 Stream.of("a", "b", "c").map(name -> stack.createTopic(name, 1)).toList();
-        Map<String, Trimmer.Readers> readers = new HashMap<>();
+        Map<String, TopicTrimmer.ReaderGroups> readers = new HashMap<>();
         try (Admin admin = stack.admin();
-                var producer = Clients.producer(ClientSettings.producer(kafka(stack)))) {
+                var producer = KafkaClients.producer(ClientSettings.producer(kafka(stack)))) {
             for (String topic : topics) {
                 producer.send(new ProducerRecord<>(topic, new byte[1])).get();
                 admin.alterConsumerGroupOffsets(
                                 stack.namespace(), Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(1)))
                         .all()
                         .get();
-                readers.put(topic, new Trimmer.Readers(Set.of(stack.namespace()), Set.of()));
+                readers.put(topic, new TopicTrimmer.ReaderGroups(Set.of(stack.namespace()), Set.of()));
             }
             deny(admin, topics.get(0), AclOperation.DELETE);
             deny(admin, topics.get(1), AclOperation.DELETE);
-            Trimmer trimmer = new Trimmer(
+            TopicTrimmer trimmer = new TopicTrimmer(
                     admin,
                     readers,
                     any -> Set.of(),
                     Duration.ZERO,
                     Clock.offset(Clock.systemUTC(), Duration.ofDays(1)));
-            assertThat(logOfTwoRuns(Trimmer.class, trimmer::trim))
+            assertThat(logOfTwoRuns(TopicTrimmer.class, trimmer::trim))
                     .containsOnlyOnce("--operation Delete --topic " + topics.get(0))
                     .containsOnlyOnce("--operation Delete --topic " + topics.get(1));
             TopicPartition allowed = new TopicPartition(topics.get(2), 0);
@@ -90,9 +90,9 @@ class MissingRightsTest {
                 List.of());
         try (Admin admin = stack.admin()) {
             deny(admin, names.defaultDestination("sales"), AclOperation.DESCRIBE);
-            HiddenTopics hidden = new HiddenTopics();
+            HiddenTopicReporter hidden = new HiddenTopicReporter();
             assertThat(logOfTwoRuns(
-                            HiddenTopics.class,
+                            HiddenTopicReporter.class,
                             () -> hidden.report(admin, kafka(stack), "billing", wanted.literalNames(), Set.of())))
                     .containsOnlyOnce("--operation Read --topic " + names.defaultDestination("sales"))
                     .doesNotContain("stock");
@@ -104,11 +104,11 @@ class MissingRightsTest {
         String topic = stack.createTopic("events.dlq", 1);
         RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
         try (Admin admin = stack.admin();
-                DeadLetterGuard guard = new DeadLetterGuard(Configs.of(
+                DeadLetterGuard guard = new DeadLetterGuard(RouterTestConfigs.of(
                         stack.namespace(), stack.bootstrapServers(), 1, routes, RetryPolicy.EVENTS, state))) {
             deny(admin, topic, AclOperation.DESCRIBE);
 
-            assertThat(logOfTwoRuns(DeadLetterGuard.class, guard::pass))
+            assertThat(logOfTwoRuns(DeadLetterGuard.class, guard::checkAllTopics))
                     .containsOnlyOnce("reading " + topic + " failed")
                     .contains("kafka-acls.sh")
                     .doesNotContain("commands.dlq failed");

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.router.decide.Destination;
+import io.tailrace.router.routing.DestinationStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class StreamsSettingsTest {
 
-    private final TailraceConfig config = Configs.of(
+    private final TailraceConfig config = RouterTestConfigs.of(
             "shop",
             "nowhere:9092",
             1,
@@ -31,11 +31,11 @@ class StreamsSettingsTest {
     @Test
     void changelogsAreCreatedWithAllRequiredSettings() {
         Properties settings = StreamsSettings.of(config);
-        String command = RouterTopology.changelogs(config).get(0).createdBy("nowhere:9092");
-        String[] demanded = command.split(" --config ");
-        assertThat(demanded).hasSizeGreaterThan(4);
-        for (int i = 1; i < demanded.length; i++) {
-            String[] setting = demanded[i].split("=");
+        String command = RouterTopology.changelogs(config).get(0).createCommand("nowhere:9092");
+        String[] required = command.split(" --config ");
+        assertThat(required).hasSizeGreaterThan(4);
+        for (int i = 1; i < required.length; i++) {
+            String[] setting = required[i].split("=");
             assertThat(String.valueOf(settings.get(StreamsConfig.topicPrefix(setting[0]))))
                     .as(setting[0])
                     .isEqualTo(setting[1]);
@@ -45,15 +45,18 @@ class StreamsSettingsTest {
     /** A cluster may reject old timestamps, and a row can be of any age when it is stored. */
     @Test
     void changelogRecordsUseCurrentTime() {
-        try (Rig rig = new Rig(RoutesConfig.Default.CONTEXT)) {
-            rig.destinations.put("shop.events.sales", Destination.down(Destination.State.MISSING, "gone"));
-            rig.pipe(
-                    rig.topics.rawEvents(),
-                    Rig.raw("old", "sales.order", "k", Kind.EVENT),
+        try (RouterTestDriver driver = new RouterTestDriver(RoutesConfig.Default.CONTEXT)) {
+            driver.destinations.put(
+                    "shop.events.sales", DestinationStatus.down(DestinationStatus.State.MISSING, "gone"));
+            driver.pipe(
+                    driver.topics.rawEvents(),
+                    RouterTestDriver.rawHeaders("old", "sales.order", "k", RecordKind.EVENT),
                     "k",
                     "{}",
-                    Rig.START.minus(Duration.ofDays(10)));
-            assertThat(rig.times("shop.router-parked-changelog")).isNotEmpty().containsOnly(Rig.START);
+                    RouterTestDriver.START.minus(Duration.ofDays(10)));
+            assertThat(driver.readTimestamps("shop.router-parked-changelog"))
+                    .isNotEmpty()
+                    .containsOnly(RouterTestDriver.START);
         }
     }
 

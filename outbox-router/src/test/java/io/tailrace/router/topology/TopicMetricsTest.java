@@ -7,17 +7,17 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicKeeper;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Kind;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.router.observe.LiveLetters;
-import io.tailrace.router.observe.PendingRows;
+import io.tailrace.router.metrics.BacklogMetrics;
+import io.tailrace.router.metrics.DeadLetterMetrics;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class TopicMetricsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
@@ -55,13 +55,13 @@ class TopicMetricsTest {
     private KafkaProducer<byte[], byte[]> producer;
 
     @BeforeEach
-    void topics(Stack stack) {
+    void createTopics(Stack stack) {
         RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
-        config = Configs.of(
+        config = RouterTestConfigs.of(
                 stack.namespace(), stack.bootstrapServers(), 2, routes, RetryPolicy.EVENTS, Path.of("unused"));
         admin = stack.admin();
         producer = new KafkaProducer<>(ClientSettings.producer(config.kafka()));
-        new TopicKeeper(admin, config.kafka().bootstrapServers(), true)
+        new TopicProvisioner(admin, config.kafka().bootstrapServers(), true)
                 .ensure(new TopicCatalog(config.topicNames(), config.topics()).all(List.of()));
     }
 
@@ -73,66 +73,67 @@ class TopicMetricsTest {
 
     @Test
     void deadLetterGaugesFollowExternalWritesAndTombstones() {
-        letter("a", "no-route");
-        letter("b", "no-route");
-        letter("c", "too-large");
-        LiveLetters letters = new LiveLetters(registry, Clock.systemUTC(), Topics.EVENTS);
+        writeDeadLetter("a", "no-route");
+        writeDeadLetter("b", "no-route");
+        writeDeadLetter("c", "too-large");
+        DeadLetterMetrics gauges = new DeadLetterMetrics(registry, Clock.systemUTC(), Topics.EVENTS);
         String topic = config.topicNames().deadLetters(Topics.EVENTS);
-        DeadLetterCensus census = new DeadLetterCensus(config.kafka(), Map.of(topic, letters));
-        try (census) {
-            await().atMost(PATIENCE).until(() -> dead("no-route") == 2 && dead("too-large") == 1);
-            letter("a", null);
-            letter("b", "timer-error");
-            await().atMost(PATIENCE).until(() -> dead("no-route") == 0 && dead("timer-error") == 1);
+        DeadLetterMonitor monitor = new DeadLetterMonitor(config.kafka(), Map.of(topic, gauges));
+        try (monitor) {
+            await().atMost(TIMEOUT).until(() -> deadLetterCount("no-route") == 2 && deadLetterCount("too-large") == 1);
+            writeDeadLetter("a", null);
+            writeDeadLetter("b", "timer-error");
+            await().atMost(TIMEOUT)
+                    .until(() -> deadLetterCount("no-route") == 0 && deadLetterCount("timer-error") == 1);
         }
     }
 
     @Test
     void countsUnconsumedRowsAsPendingPerSource() throws Exception {
         Topics topics = config.topicNames();
-        passed(0);
-        PendingRows pending =
-                new PendingRows(registry, Clock.systemUTC(), Map.of("shop/shop", "shop", "shop/books", "books"));
-        PendingWatch watch = new PendingWatch(
+        commitOffset(0);
+        BacklogMetrics pending =
+                new BacklogMetrics(registry, Clock.systemUTC(), Map.of("shop/shop", "shop", "shop/books", "books"));
+        RouterBacklogMonitor monitor = new RouterBacklogMonitor(
                 admin,
                 config.kafka(),
                 config.namespace().routerApplicationId(),
                 Set.of(topics.rawEvents(), topics.rawCommands()),
                 pending,
                 Duration.ofMillis(200));
-        try (watch) {
-            await().atMost(PATIENCE).until(() -> rows("shop") == 0);
-            assertThat(age("shop")).isZero();
+        try (monitor) {
+            await().atMost(TIMEOUT).until(() -> pendingRows("shop") == 0);
+            assertThat(oldestPendingAge("shop")).isZero();
             byte[] key = Bytes.utf8("k").array();
             Instant committed = Instant.now().minusSeconds(100);
             for (int n = 0; n < 2_500; n++) {
-                Headers row = Rig.raw("e" + n, "sales.order", "k", Kind.EVENT)
+                Headers row = RouterTestDriver.rawHeaders("e" + n, "sales.order", "k", RecordKind.EVENT)
                         .with(HeaderName.CE_TIME, committed.plusMillis(n).toString());
-                producer.send(new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.to(row)));
+                producer.send(new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.toKafka(row)));
             }
             producer.flush();
             // The count is extrapolated from a sample.
-            await().atMost(PATIENCE).until(() -> Math.abs(rows("shop") - 2_500) < 5);
-            assertThat(age("shop")).isBetween(100.0, 200.0);
-            assertThat(rows("books")).isZero();
+            await().atMost(TIMEOUT).until(() -> Math.abs(pendingRows("shop") - 2_500) < 5);
+            assertThat(oldestPendingAge("shop")).isBetween(100.0, 200.0);
+            assertThat(pendingRows("books")).isZero();
 
-            passed(2_498);
-            await().atMost(PATIENCE).until(() -> rows("shop") == 2);
-            passed(2_500);
-            await().atMost(PATIENCE).until(() -> rows("shop") == 0);
-            assertThat(age("shop")).isZero();
+            commitOffset(2_498);
+            await().atMost(TIMEOUT).until(() -> pendingRows("shop") == 2);
+            commitOffset(2_500);
+            await().atMost(TIMEOUT).until(() -> pendingRows("shop") == 0);
+            assertThat(oldestPendingAge("shop")).isZero();
         }
     }
 
-    private double dead(String reason) {
+    private double deadLetterCount(String reason) {
         return gauge("tailrace.dead.letters", "reason", reason);
     }
 
-    private double rows(String source) {
+    private double pendingRows(String source) {
         return gauge("tailrace.pending.rows", "source", source);
     }
 
-    private double age(String source) {
+    private double oldestPendingAge(String source) {
         return gauge("tailrace.oldest.pending.age", "source", source);
     }
 
@@ -140,7 +141,7 @@ class TopicMetricsTest {
         return registry.get(name).tag(tag, value).gauge().value();
     }
 
-    private void letter(String id, @Nullable String reason) {
+    private void writeDeadLetter(String id, @Nullable String reason) {
         Headers headers =
                 Headers.builder().putIfPresent(HeaderName.REASON, reason).build();
         producer.send(new ProducerRecord<>(
@@ -148,11 +149,11 @@ class TopicMetricsTest {
                 null,
                 Bytes.utf8(id).array(),
                 reason == null ? null : new byte[0],
-                KafkaHeaders.to(headers)));
+                KafkaHeaders.toKafka(headers)));
         producer.flush();
     }
 
-    private void passed(long offset) throws Exception {
+    private void commitOffset(long offset) throws Exception {
         TopicPartition partition = new TopicPartition(config.topicNames().rawEvents(), 0);
         admin.alterConsumerGroupOffsets(
                         config.namespace().routerApplicationId(), Map.of(partition, new OffsetAndMetadata(offset)))

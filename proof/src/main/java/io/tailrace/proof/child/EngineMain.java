@@ -5,24 +5,24 @@ import io.tailrace.contract.Health;
 import io.tailrace.engine.CdcEngine;
 import java.time.Clock;
 
-/** Main class of a child JVM that runs the engine, mostly with default settings. Arguments: {@link Site#arguments}. */
+/** Main class of a child JVM that runs the engine, mostly with default settings. Arguments: {@link ChildSettings#arguments}. */
 public final class EngineMain {
 
     private EngineMain() {}
 
     /** Runs until the JVM is killed or the engine fails. */
     public static void main(String[] arguments) {
-        Parent parent = Parent.listening();
-        CdcEngine engine =
-                new CdcEngine(Site.of(arguments).config(), new SimpleMeterRegistry(), Clock.systemUTC(), parent);
+        ParentChannel parent = ParentChannel.open();
+        CdcEngine engine = new CdcEngine(
+                ChildSettings.parse(arguments).config(), new SimpleMeterRegistry(), Clock.systemUTC(), parent);
         Thread starter = new Thread(engine::start, "proof-start");
         starter.setDaemon(true);
         starter.start();
-        Parent.reportHealth(engine, 5, health -> {
+        ParentChannel.reportHealth(engine, 5, health -> {
             // A starting engine gives details only once it has a stream to search.
             boolean searching =
                     health.state() == Health.State.STARTING && !health.detail().isEmpty();
-            return searching ? Parent.SEARCHING : health.state().name();
+            return searching ? ParentChannel.SEARCHING : health.state().name();
         });
     }
 }

@@ -7,7 +7,7 @@ import java.time.Clock;
 
 /**
  * Main class of a child JVM that runs an executor with the crash test's handler. Arguments: {@link
- * ExecutorSite#arguments}.
+ * ExecutorChildSettings#arguments}.
  */
 public final class ExecutorMain {
 
@@ -15,13 +15,16 @@ public final class ExecutorMain {
 
     /** Runs until the JVM is killed or the executor fails. */
     public static void main(String[] arguments) {
-        ExecutorSite site = ExecutorSite.of(arguments);
-        Parent parent = Parent.listening();
-        Halts.tell(parent);
+        ExecutorChildSettings settings = ExecutorChildSettings.parse(arguments);
+        ParentChannel parent = ParentChannel.open();
+        KillPointInterceptor.setParent(parent);
         Clock clock = Clock.systemUTC();
         CommandExecutor executor = new CommandExecutor(
-                site.config(), Handlers.of(new Worker(site, parent, clock)), new SimpleMeterRegistry(), clock);
+                settings.config(),
+                Handlers.of(new ScriptedHandler(settings, parent, clock)),
+                new SimpleMeterRegistry(),
+                clock);
         executor.start();
-        Parent.reportHealth(executor, 20, health -> health.state().name());
+        ParentChannel.reportHealth(executor, 20, health -> health.state().name());
     }
 }

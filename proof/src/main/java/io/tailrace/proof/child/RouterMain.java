@@ -2,21 +2,21 @@ package io.tailrace.proof.child;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.proof.child.RouterSite.Routes;
+import io.tailrace.proof.child.RouterChildSettings.RouteVersion;
 import io.tailrace.router.OutboxRouter;
 import java.time.Clock;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Main class of a child JVM that runs a router. It reports {@link Parent#UP} and waits, so the parent chooses when the
+ * Main class of a child JVM that runs a router. It reports {@link ParentChannel#UP} and waits, so the parent chooses when the
  * router starts.
  */
 public final class RouterMain {
 
-    /** Followed by {@link Routes#text}: starts the router. */
+    /** Followed by {@link RouteVersion#text}: starts the router. */
     public static final String START = "start ";
 
-    /** Followed by {@link Routes#text}: reloads the routes. The child then reports the line back. */
+    /** Followed by {@link RouteVersion#text}: reloads the routes. The child then reports the line back. */
     public static final String ROUTES = "routes ";
 
     /** Stops the router gracefully. */
@@ -26,23 +26,23 @@ public final class RouterMain {
 
     private RouterMain() {}
 
-    /** Arguments: {@link RouterSite#arguments}. */
+    /** Arguments: {@link RouterChildSettings#arguments}. */
     public static void main(String[] arguments) {
-        RouterSite site = RouterSite.of(arguments);
-        Parent.listening(line -> handle(site, line));
-        Parent.tell(Parent.UP);
-        Parent.reportHealth(ROUTER.join(), 5, health -> health.state().name());
+        RouterChildSettings settings = RouterChildSettings.parse(arguments);
+        ParentChannel.open(line -> handle(settings, line));
+        ParentChannel.report(ParentChannel.UP);
+        ParentChannel.reportHealth(ROUTER.join(), 5, health -> health.state().name());
     }
 
-    private static void handle(RouterSite site, String line) {
+    private static void handle(RouterChildSettings settings, String line) {
         if (line.startsWith(START)) {
-            TailraceConfig config = site.config(Routes.of(line.substring(START.length())));
+            TailraceConfig config = settings.config(RouteVersion.parse(line.substring(START.length())));
             ROUTER.complete(new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC()));
             ROUTER.join().start();
         } else if (line.startsWith(ROUTES)) {
-            TailraceConfig config = site.config(Routes.of(line.substring(ROUTES.length())));
+            TailraceConfig config = settings.config(RouteVersion.parse(line.substring(ROUTES.length())));
             ROUTER.join().reload(config.router());
-            Parent.tell(line);
+            ParentChannel.report(line);
         } else if (line.equals(CLOSE)) {
             ROUTER.join().close();
         } else {

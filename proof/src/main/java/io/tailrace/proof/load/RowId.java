@@ -17,12 +17,12 @@ public record RowId(Table table, int writer, int number) {
         COMMAND
     }
 
-    private static final long MARK = 0x7461696cL << 32;
+    private static final long MAGIC = 0x7461696cL << 32;
     private static final int TABLE_SHIFT = 16;
     private static final int WRITER_MASK = 0xffff;
 
     public UUID uuid() {
-        return new UUID(MARK | (long) table.ordinal() << TABLE_SHIFT | writer, number);
+        return new UUID(MAGIC | (long) table.ordinal() << TABLE_SHIFT | writer, number);
     }
 
     /** Decodes the result of {@link #uuid}. Empty for any other UUID. */
@@ -30,8 +30,8 @@ public record RowId(Table table, int writer, int number) {
         long high = id.getMostSignificantBits();
         int table = (int) (high & 0xffffffffL) >>> TABLE_SHIFT;
         long number = id.getLeastSignificantBits();
-        boolean ours = high >>> 32 << 32 == MARK && table < Table.values().length;
-        if (!ours || number < 0 || number > Integer.MAX_VALUE) {
+        boolean valid = high >>> 32 << 32 == MAGIC && table < Table.values().length;
+        if (!valid || number < 0 || number > Integer.MAX_VALUE) {
             return Optional.empty();
         }
         return Optional.of(new RowId(Table.values()[table], (int) high & WRITER_MASK, (int) number));

@@ -7,19 +7,19 @@ import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.deadletter.Replay;
-import io.tailrace.proof.Child;
 import io.tailrace.proof.KillSettings;
-import io.tailrace.proof.Replays;
+import io.tailrace.proof.ProofProcess;
+import io.tailrace.proof.ProofReplayer;
+import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
-import io.tailrace.proof.Verdict;
-import io.tailrace.proof.child.RouterSite;
-import io.tailrace.proof.child.Site;
-import io.tailrace.proof.child.Worker;
-import io.tailrace.proof.history.Findings;
+import io.tailrace.proof.child.ChildSettings;
+import io.tailrace.proof.child.RouterChildSettings;
+import io.tailrace.proof.child.ScriptedHandler;
+import io.tailrace.proof.delivery.DeliveryFindings;
 import io.tailrace.proof.load.EnumCounts;
-import io.tailrace.proof.load.Inserts;
-import io.tailrace.proof.load.Writers;
-import io.tailrace.proof.router.Sightings.Of;
+import io.tailrace.proof.load.RowInserter;
+import io.tailrace.proof.load.WriterPool;
+import io.tailrace.proof.router.TopicObserver.ObservedState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -46,74 +46,77 @@ public final class RouterProof {
 
     /** Longer than a row's retry budget, and shorter than a router's session. */
     private static final long BROKER_PAUSE_MS =
-            RouterSite.RETRY_BUDGET.plus(Site.SESSION).toMillis() / 2;
+            RouterChildSettings.RETRY_BUDGET.plus(ChildSettings.SESSION_TIMEOUT).toMillis() / 2;
 
     /** Kills beyond the requested number, for points that a busy machine missed. */
     private static final int MAX_EXTRA_KILLS = 5;
 
-    private static final List<String> AWAY = List.of(RouterSite.topic(RouterSite.AWAY));
+    private static final List<String> DELETED_TOPICS = List.of(RouterChildSettings.topic(RouterChildSettings.DELETED));
 
     private final Clock clock = Clock.systemUTC();
-    private final EnumCounts<Strikes.Point> kills = new EnumCounts<>(Strikes.Point.class);
+    private final EnumCounts<RouterFaults.Point> kills = new EnumCounts<>(RouterFaults.Point.class);
     private final KillSettings settings;
-    private final Testbed bed;
-    private final Events events;
-    private final Names names;
-    private final Sightings sightings;
-    private final Replays replays;
-    private final Cluster cluster;
-    private final Pair pair;
+    private final Testbed testbed;
+    private final EventInserter events;
+    private final RouterProofNames names;
+    private final TopicObserver observer;
+    private final ProofReplayer replays;
+    private final RouterProofAdmin admin;
+    private final RouterPair routers;
 
-    private RouterProof(KillSettings settings, Testbed bed, Events events) {
+    private RouterProof(KillSettings settings, Testbed testbed, EventInserter events) {
         this.settings = settings;
-        this.bed = bed;
+        this.testbed = testbed;
         this.events = events;
-        names = new Names(bed.config.topicNames());
-        sightings = new Sightings(bed, names);
-        replays = new Replays(bed, "tailrace prove router");
-        bed.startEngine();
-        cluster = new Cluster(bed);
-        cluster.createTopics();
-        pair = new Pair(bed, settings.guarantee());
+        names = new RouterProofNames(testbed.config.topicNames());
+        observer = new TopicObserver(testbed, names);
+        replays = new ProofReplayer(testbed, "tailrace prove router");
+        testbed.startEngine();
+        admin = new RouterProofAdmin(testbed);
+        admin.createTopics();
+        routers = new RouterPair(testbed, settings.guarantee());
     }
 
     /** @throws ProofStuck if a wait times out or the run is cancelled */
-    public static Verdict run(
+    public static ProofResult run(
             KillSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
-        try (Testbed bed = new Testbed(directory, settings.patience(), progress, cancelled);
-                Connection connection = bed.sql.connect()) {
+        try (Testbed testbed = new Testbed(directory, settings.timeout(), progress, cancelled);
+                Connection connection = testbed.sql.connect()) {
             connection.setAutoCommit(false);
-            return new RouterProof(settings, bed, new Events(connection, new Inserts(Inserts.PROOF))).run();
+            return new RouterProof(
+                            settings, testbed, new EventInserter(connection, new RowInserter(RowInserter.PROOF_WRITER)))
+                    .run();
         }
     }
 
-    private Verdict run() throws SQLException {
-        Strikes strikes = new Strikes(bed, pair, cluster, events, sightings, settings, clock);
-        Handlers handlers = Handlers.of(new Worker.Plain());
-        try (CommandExecutor executor = new CommandExecutor(bed.config, handlers, new SimpleMeterRegistry(), clock);
-                Sightings.Reader reader = sightings.read(names.read())) {
+    private ProofResult run() throws SQLException {
+        RouterFaults faults = new RouterFaults(testbed, routers, admin, events, observer, settings, clock);
+        Handlers handlers = Handlers.of(new ScriptedHandler.Plain());
+        try (CommandExecutor executor =
+                        new CommandExecutor(testbed.config, handlers, new SimpleMeterRegistry(), clock);
+                TopicObserver.Reader reader = observer.read(names.observedTopics())) {
             executor.start();
-            bed.log("Started two routers and an executor");
+            testbed.log("Started two routers and an executor");
             deleteDestination();
-            bed.log("Deleted a destination topic for the duration of the kills");
-            killUnderLoad(strikes);
-            cluster.createAway();
-            try (Sightings.Reader away = sightings.read(AWAY)) {
-                awaitEnds();
-                bed.log("Kills finished and destination recreated; testing a blocked hot key");
-                Latency latency = new HotKey(events, sightings, bed).measure();
-                pair.deploy(pair.routes().asMended());
+            testbed.log("Deleted a destination topic for the duration of the kills");
+            killUnderLoad(faults);
+            admin.recreateDestination();
+            try (TopicObserver.Reader recreatedReader = observer.read(DELETED_TOPICS)) {
+                awaitOutcomes();
+                testbed.log("Kills finished and destination recreated; testing a blocked hot key");
+                OtherKeysLatency latency = new HotKeyTrial(events, observer, testbed).measure();
+                routers.deploy(routers.routes().asRepaired());
                 Wait.millis(LIMIT_NOTICED_MS);
                 replayAndWait(Topics.EVENTS);
-                bed.sql.execute(Worker.MEND);
+                testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
                 replayAndWait(Topics.COMMANDS);
-                awaitEnds();
+                awaitOutcomes();
                 Wait.millis(QUIET_MS);
-                away.finish();
+                recreatedReader.finish();
                 reader.finish();
-                bed.log("Checking the results");
-                return judge(strikes.excused(), latency).verdict(settings.seed(), kills);
+                testbed.log("Checking the results");
+                return checkResults(faults.excused(), latency).toResult(settings.seed(), kills);
             }
         }
     }
@@ -122,36 +125,36 @@ public final class RouterProof {
     private void deleteDestination() throws SQLException {
         List<String> ids = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            ids.add(events.insert(Names.AWAY, Names.BEFORE_OUTAGE + i));
+            ids.add(events.insert(RouterProofNames.DELETED, RouterProofNames.BEFORE_OUTAGE + i));
         }
         events.commit();
-        try (Sightings.Reader reader = sightings.read(AWAY)) {
-            bed.require(sightings.await(Of.DELIVERED, ids), "the first rows were not delivered");
+        try (TopicObserver.Reader reader = observer.read(DELETED_TOPICS)) {
+            testbed.requireInTime(observer.await(ObservedState.DELIVERED, ids), "the first rows were not delivered");
             reader.finish();
         }
-        pair.running().forEach(Child::mark);
-        cluster.deleteAway();
-        pair.running().forEach(router -> router.requireSinceMark(Health.State.WAITING.name()));
+        routers.running().forEach(ProofProcess::mark);
+        admin.deleteDestination();
+        routers.running().forEach(router -> router.awaitReportSinceMark(Health.State.WAITING.name()));
     }
 
-    private void killUnderLoad(Strikes strikes) throws SQLException {
-        try (Writers writers = new Writers(bed.sql, settings.seed())) {
-            Load.start(writers);
+    private void killUnderLoad(RouterFaults faults) throws SQLException {
+        try (WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
+            RouterWorkload.start(writers);
             for (int i = 1; i <= settings.kills() + (hasMissedAPoint() ? MAX_EXTRA_KILLS : 0); i++) {
-                Strikes.Point point = strikes.strike();
+                RouterFaults.Point point = faults.inject();
                 kills.add(point);
-                bed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
+                testbed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
                 if (i == (settings.kills() + 1) / 2) {
-                    bed.broker.process().pause();
+                    testbed.broker.process().pause();
                     Wait.millis(BROKER_PAUSE_MS);
-                    bed.broker.process().resume();
-                    bed.log("Broker resumed after a pause");
+                    testbed.broker.process().resume();
+                    testbed.log("Broker resumed after a pause");
                     // The next kill hits the replayed rows on their way. Large ones get through, others fail again.
-                    cluster.mend();
+                    admin.raiseSizeLimit();
                     replays.replayAll(Topics.EVENTS);
                 }
                 writers.requireHealthy();
-                bed.requireNotCancelled(i, settings.kills());
+                testbed.requireNotCancelled(i, settings.kills());
             }
             writers.finish();
         }
@@ -164,35 +167,45 @@ public final class RouterProof {
 
     /** The last replay, after the causes are fixed. Only rows with an invalid name become dead letters again. */
     private void replayAndWait(String channel) {
-        List<Replay.Row> rows = replays.replayAll(channel);
+        List<Replay.LetterResult> rows = replays.replayAll(channel);
         List<String> valid = rows.stream()
-                .filter(row -> !row.letter().name().equals(Names.NO_NAME))
+                .filter(row -> !row.letter().name().equals(RouterProofNames.INVALID))
                 .map(row -> row.letter().rowId())
                 .toList();
-        if (sightings.await(Of.DELIVERED, valid)) {
-            Wait.until(bed.timeout, 100, () -> replays.deadLetters(channel) >= rows.size() - valid.size());
+        if (observer.await(ObservedState.DELIVERED, valid)) {
+            Wait.until(testbed.timeout, 100, () -> replays.countDeadLetters(channel) >= rows.size() - valid.size());
         } else {
-            bed.print("Some replayed rows were not delivered within %d s".formatted(bed.timeout.toSeconds()));
+            testbed.print("Some replayed rows were not delivered within %d s".formatted(testbed.timeout.toSeconds()));
         }
     }
 
     /** Waits until every due row is delivered or a dead letter. Rows that time out are later counted as missing. */
-    private void awaitEnds() throws SQLException {
-        List<String> ids = Stored.read(bed.sql).mustEnd();
-        if (!sightings.await(Of.ENDED, ids) || !Wait.until(bed.timeout, 100, () -> bed.pendingCommands() == 0)) {
-            int nowhere = ids.size() - sightings.of(Of.ENDED, ids).size();
-            bed.print("Rows did not finish within %d s; %d are neither delivered nor dead letters"
-                    .formatted(bed.timeout.toSeconds(), nowhere));
+    private void awaitOutcomes() throws SQLException {
+        List<String> ids = RouterTablesSnapshot.read(testbed.sql).dueIds();
+        if (!observer.await(ObservedState.FINISHED, ids)
+                || !Wait.until(testbed.timeout, 100, () -> testbed.pendingCommands() == 0)) {
+            int missing =
+                    ids.size() - observer.latest(ObservedState.FINISHED, ids).size();
+            testbed.print("Rows did not finish within %d s; %d are neither delivered nor dead letters"
+                    .formatted(testbed.timeout.toSeconds(), missing));
         }
     }
 
-    private RouterResult judge(Set<String> excused, Latency latency) throws SQLException {
-        Judge checker = new Judge(Stored.read(bed.sql), sightings.all(), bed.config.topicNames());
-        List<String> replayed = replays.ids(Topics.EVENTS);
-        List<String> effects = bed.sql.texts("SELECT command_id FROM proof_effect ORDER BY n");
-        Findings rows = checker.events(replayed).and(checker.commands(effects, replays.ids(Topics.COMMANDS)));
-        Findings copies = checker.audit(replayed).and(checker.legacy(replayed)).and(checker.due(clock));
-        return new RouterResult(
-                rows, copies, checker.burned(excused), latency, checker.evidence(effects, replays.unfinished()));
+    private RouterFindings checkResults(Set<String> excused, OtherKeysLatency latency) throws SQLException {
+        RouterChecker checker =
+                new RouterChecker(RouterTablesSnapshot.read(testbed.sql), observer.all(), testbed.config.topicNames());
+        List<String> replayed = replays.replayedIds(Topics.EVENTS);
+        List<String> effects = testbed.sql.texts("SELECT command_id FROM proof_effect ORDER BY n");
+        DeliveryFindings rows =
+                checker.checkEvents(replayed).plus(checker.checkEffects(effects, replays.replayedIds(Topics.COMMANDS)));
+        DeliveryFindings copies = checker.checkAuditCopies(replayed)
+                .plus(checker.checkLegacyCopies(replayed))
+                .plus(checker.checkDispatches(clock));
+        return new RouterFindings(
+                rows,
+                copies,
+                checker.unexpectedAttempts(excused),
+                latency,
+                checker.coverage(effects, replays.unfinished()));
     }
 }

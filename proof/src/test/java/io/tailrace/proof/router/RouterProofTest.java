@@ -3,9 +3,9 @@ package io.tailrace.proof.router;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.proof.EngineProofSettings;
 import io.tailrace.proof.KillSettings;
-import io.tailrace.proof.ProofSettings;
-import io.tailrace.proof.Verdict;
+import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +22,7 @@ class RouterProofTest {
     @Test
     @Tag("ci")
     void noRowIsLostDuplicatedOrReordered() throws Exception {
-        Verdict verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
+        ProofResult verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
     }
 
@@ -30,17 +30,17 @@ class RouterProofTest {
     @Test
     @Tag("long")
     void detectsDuplicatesInAtLeastOnceMode() throws Exception {
-        Verdict verdict = run(10, Guarantee.AT_LEAST_ONCE);
+        ProofResult verdict = run(10, Guarantee.AT_LEAST_ONCE);
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("duplicated")).isPositive();
         assertThat((Long) verdict.json().get("missing")).isZero();
         assertThat(verdict.findings()).anyMatch(finding -> finding.contains("doubled"));
     }
 
-    private Verdict run(int kills, Guarantee guarantee) throws Exception {
+    private ProofResult run(int kills, Guarantee guarantee) throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
-        KillSettings settings = new KillSettings(kills, seed, guarantee, ProofSettings.PATIENCE);
-        Verdict verdict = RouterProof.run(settings, directory, System.out::println, () -> false);
+        KillSettings settings = new KillSettings(kills, seed, guarantee, EngineProofSettings.DEFAULT_TIMEOUT);
+        ProofResult verdict = RouterProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
     }

@@ -1,9 +1,9 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.Preflight.Problem;
-import io.tailrace.engine.source.SourceFacts.Owner;
-import io.tailrace.engine.source.SourceFacts.Slot;
+import io.tailrace.engine.source.PreflightCheck.Problem;
+import io.tailrace.engine.source.SourceState.Owner;
+import io.tailrace.engine.source.SourceState.Slot;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Publication;
 import java.sql.Connection;
@@ -22,19 +22,19 @@ public final class SimulatedPreflight {
     private static final long LSN = 8;
 
     private final Ownership owner;
-    private final Preflight preflight;
-    private Position position;
+    private final PreflightCheck preflight;
+    private WalPosition position;
 
     /** The first check ties the position to the publication. */
     public SimulatedPreflight(Ownership owner) {
         this.owner = owner;
-        this.preflight = new Preflight(owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES);
-        this.position = Position.seed("system", 1, owner.slot(), LSN);
+        this.preflight = new PreflightCheck(owner.namespace(), "shop", owner.slot(), owner.publication(), TABLES);
+        this.position = WalPosition.initial("system", 1, owner.slot(), LSN);
     }
 
     /** Returns the problems that stop the engine, or an empty list if it may continue. */
     public List<Problem> check(Connection connection) throws SQLException {
-        SourceFacts facts = new SourceFacts(
+        SourceState facts = new SourceState(
                 "system",
                 1,
                 List.of(),
@@ -47,12 +47,12 @@ public final class SimulatedPreflight {
                 Optional.of(
                         new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true, "")),
                 Optional.empty(),
-                SourceFacts.TransactionStatus.COMMITTED);
+                SourceState.TransactionStatus.COMMITTED);
         connection.commit();
-        Assessment found = preflight.assess(facts, Optional.of(position), "events", "commands");
-        if (found.problems().isEmpty()) {
-            position = found.next().orElseThrow();
+        PreflightResult assessment = preflight.assess(facts, Optional.of(position), "events", "commands");
+        if (assessment.problems().isEmpty()) {
+            position = assessment.resumePosition().orElseThrow();
         }
-        return found.problems();
+        return assessment.problems();
     }
 }

@@ -2,11 +2,11 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.router.decide.Destination;
-import io.tailrace.router.decide.Destinations;
-import io.tailrace.router.decide.Refusal;
-import io.tailrace.router.deliver.Outgoing;
-import io.tailrace.router.topology.SimulatedRouter.Sent;
+import io.tailrace.router.output.OutgoingRecord;
+import io.tailrace.router.routing.BrokerRejection;
+import io.tailrace.router.routing.DestinationLookup;
+import io.tailrace.router.routing.DestinationStatus;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -18,26 +18,26 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /**
  * Simulates destination topics that are unavailable or reject records. The router learns of rejected records only
- * through its real {@link Refusals}.
+ * through its real {@link RejectionTracker}.
  */
-public final class SimulatedBroker implements Destinations {
+public final class SimulatedBroker implements DestinationLookup {
 
     private final LongSupplier millis;
     private final Set<String> down = new HashSet<>();
     private final Set<String> forbidden = new HashSet<>();
     private final Set<String> invalid = new HashSet<>();
-    private Refusals refusals;
-    private Refusals.Sender sender;
+    private RejectionTracker refusals;
+    private RejectionTracker.ProducerTracker sender;
 
     /** @param millis the simulated time, without the router's clock skew */
     public SimulatedBroker(LongSupplier millis) {
         this.millis = millis;
-        this.refusals = new Refusals(millis);
-        this.sender = refusals.sender();
+        this.refusals = new RejectionTracker(millis);
+        this.sender = refusals.newProducerTracker();
     }
 
     /** Reports the topic as unavailable. */
-    public void down(String topic) {
+    public void makeUnavailable(String topic) {
         down.add(topic);
     }
 
@@ -51,7 +51,7 @@ public final class SimulatedBroker implements Destinations {
         invalid.add(id);
     }
 
-    public void up(String topic) {
+    public void makeAvailable(String topic) {
         down.remove(topic);
         forbidden.remove(topic);
     }
@@ -62,56 +62,56 @@ public final class SimulatedBroker implements Destinations {
     }
 
     /** Ends all topic faults. An invalid event stays invalid, so it must become a dead letter. */
-    public void heal() {
+    public void clearTopicFaults() {
         down.clear();
         forbidden.clear();
     }
 
     @Override
-    public Destination of(String topic) {
-        return refusals.of(topic)
-                .map(why -> Destination.down(Destination.State.FORBIDDEN, why))
+    public DestinationStatus of(String topic) {
+        return refusals.rejectionOf(topic)
+                .map(reason -> DestinationStatus.down(DestinationStatus.State.FORBIDDEN, reason))
                 .orElse(
                         down.contains(topic)
-                                ? Destination.down(Destination.State.UNAVAILABLE, "simulated")
-                                : Destination.writable(1 << 20));
+                                ? DestinationStatus.down(DestinationStatus.State.UNAVAILABLE, "simulated")
+                                : DestinationStatus.writable(1 << 20));
     }
 
     @Override
-    public Optional<Refusal> refusalOf(Outgoing record) {
-        return refusals.of(record);
+    public Optional<BrokerRejection> rejectionOf(OutgoingRecord record) {
+        return refusals.rejectionOf(record);
     }
 
     /** Clears the recorded refusals, which a router keeps only in memory. */
-    void routerRestarts() {
-        refusals = new Refusals(millis);
-        sender = refusals.sender();
+    void onRouterRestart() {
+        refusals = new RejectionTracker(millis);
+        sender = refusals.newProducerTracker();
     }
 
     /** Throws if a record of the transaction is refused. */
-    void accept(List<Sent> transaction) {
-        for (Sent sent : transaction) {
+    void accept(List<TopicRecord> transaction) {
+        for (TopicRecord sent : transaction) {
             if (forbidden.contains(sent.topic())) {
-                throw failed(sent, transaction, new TopicAuthorizationException("simulated"));
+                throw failBatch(sent, transaction, new TopicAuthorizationException("simulated"));
             }
             if (sent.isDelivery()
                     && invalid.contains(sent.headers().text(HeaderName.CE_ID).orElse(""))) {
-                throw failed(sent, transaction, new InvalidRecordException("simulated"));
+                throw failBatch(sent, transaction, new InvalidRecordException("simulated"));
             }
         }
     }
 
     /** Fails the whole batch and replaces the producer, as a new stream thread would. */
-    private RuntimeException failed(Sent cause, List<Sent> transaction, RuntimeException error) {
-        for (Sent sent : sender.alone() ? List.of(cause) : transaction) {
+    private RuntimeException failBatch(TopicRecord cause, List<TopicRecord> transaction, RuntimeException error) {
+        for (TopicRecord sent : sender.unbatched() ? List.of(cause) : transaction) {
             if (sent.topic().equals(cause.topic())) {
-                sender.failed(
+                sender.onSendFailure(
                         new ProducerRecord<>(
-                                sent.topic(), 0, new byte[0], new byte[0], KafkaHeaders.to(sent.headers())),
+                                sent.topic(), 0, new byte[0], new byte[0], KafkaHeaders.toKafka(sent.headers())),
                         error);
             }
         }
-        sender = refusals.sender();
+        sender = refusals.newProducerTracker();
         return error;
     }
 }

@@ -19,16 +19,16 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.router.decide.Decider;
-import io.tailrace.router.decide.LiveRoutes;
-import io.tailrace.router.decide.Routes;
-import io.tailrace.router.decode.Door;
-import io.tailrace.router.deliver.LetterForm;
-import io.tailrace.router.deliver.Redaction;
-import io.tailrace.router.flow.Assembly;
-import io.tailrace.router.flow.RowRules;
+import io.tailrace.router.decode.InputLimits;
+import io.tailrace.router.flow.RouterContext;
+import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
-import io.tailrace.router.observe.RouterMetrics;
+import io.tailrace.router.metrics.RouterMetrics;
+import io.tailrace.router.output.DeadLetterFormat;
+import io.tailrace.router.output.RecordRedactor;
+import io.tailrace.router.routing.ReloadableRoutes;
+import io.tailrace.router.routing.RoutingDecider;
+import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.testkit.MutableClock;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private static final Topics TOPICS = new Topics(new Namespace("shop"));
 
-    private static final Pattern OF_SUBSCRIPTIONS = RouterTopology.retryOfSubscriptions(TOPICS);
+    private static final Pattern SUBSCRIPTION_RETRY_TOPICS = RouterTopology.subscriptionRetryPattern(TOPICS);
 
     /** Shared, because registering metrics is slow and no scenario reads them. */
     private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry());
@@ -82,10 +82,10 @@ public final class SimulatedRouter implements AutoCloseable {
      * @param maxMessageBytes {@code topics.max-message-bytes}
      * @param atLeastOnce {@code router.guarantee}
      */
-    public record Setup(int laneRows, int maxMessageBytes, boolean atLeastOnce) {}
+    public record RouterOptions(int laneRows, int maxMessageBytes, boolean atLeastOnce) {}
 
     /** A record that the router has read or written. */
-    public record Sent(
+    public record TopicRecord(
             String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {
 
         /** Whether this is an event on its destination topic. */
@@ -97,32 +97,32 @@ public final class SimulatedRouter implements AutoCloseable {
     }
 
     /** Thrown when the router crashed and its transaction was aborted. The caller must supply the same input again. */
-    public static final class Died extends RuntimeException {
+    public static final class RouterCrashedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        Died(Throwable cause) {
+        RouterCrashedException(Throwable cause) {
             super(cause);
         }
     }
 
     private final MutableClock clock;
     private final SimulatedBroker broker;
-    private final LiveRoutes routes =
-            new LiveRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
+    private final ReloadableRoutes routes =
+            new ReloadableRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
     private final Path directory;
-    private final StoreContents stores;
-    private Setup setup;
+    private final SimulatedStores stores;
+    private RouterOptions options;
     private Properties settings = new Properties();
     private @Nullable TopologyTestDriver driver;
-    private StoreContents.@Nullable Directory old;
+    private SimulatedStores.@Nullable DirectorySnapshot staleDirectory;
 
     /** @param directory state directory for this router alone */
-    public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, Setup setup) {
+    public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, RouterOptions options) {
         this.clock = clock;
         this.broker = broker;
         this.directory = directory;
-        this.stores = new StoreContents(clock::millis);
-        this.setup = setup;
+        this.stores = new SimulatedStores(clock::millis);
+        this.options = options;
     }
 
     public static Topics topics() {
@@ -131,12 +131,12 @@ public final class SimulatedRouter implements AutoCloseable {
 
     /** Reloads the routes without a restart. */
     public void reload(RoutesConfig next) {
-        routes.become(compile(next));
+        routes.set(compile(next));
     }
 
-    private static Routes compile(RoutesConfig config) {
+    private static RoutingTable compile(RoutesConfig config) {
         List<String> problems = new ArrayList<>();
-        Routes compiled = Routes.compile(config, RETRY, TOPICS, List.of(), problems);
+        RoutingTable compiled = RoutingTable.compile(config, RETRY, TOPICS, List.of(), problems);
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException(problems.toString());
         }
@@ -144,79 +144,82 @@ public final class SimulatedRouter implements AutoCloseable {
     }
 
     /** Processes one input record and returns the committed output. */
-    public List<Sent> take(Sent record, long offset) {
+    public List<TopicRecord> process(TopicRecord record, long offset) {
         return commit(() -> pipe(record, offset));
     }
 
-    private TopologyTestDriver pipe(Sent record, long offset) {
-        TopologyTestDriver running = running();
-        offset(running, record.topic()).set(offset);
+    private TopologyTestDriver pipe(TopicRecord record, long offset) {
+        TopologyTestDriver running = ensureStarted();
+        offsetCounter(running, record.topic()).set(offset);
         running.createInputTopic(record.topic(), new ByteArraySerializer(), new ByteArraySerializer())
                 .pipeInput(new TestRecord<>(
-                        array(record.key()), array(record.value()), KafkaHeaders.to(record.headers()), clock.millis()));
+                        array(record.key()),
+                        array(record.value()),
+                        KafkaHeaders.toKafka(record.headers()),
+                        clock.millis()));
         return running;
     }
 
     /** Advances the driver's wall clock, fires due timers and returns the committed output. */
-    public List<Sent> tick(Duration passed) {
+    public List<TopicRecord> tick(Duration elapsed) {
         return commit(() -> {
-            TopologyTestDriver running = running();
-            running.advanceWallClockTime(passed);
+            TopologyTestDriver running = ensureStarted();
+            running.advanceWallClockTime(elapsed);
             return running;
         });
     }
 
     /** Stops the router between two transactions. It starts with the given settings on its next use. */
-    public void restart(Setup next) {
+    public void restart(RouterOptions next) {
         close();
-        broker.routerRestarts();
-        setup = next;
+        broker.onRouterRestart();
+        options = next;
     }
 
-    public Setup setup() {
-        return setup;
+    public RouterOptions options() {
+        return options;
     }
 
     /** Hands the task to another instance and keeps a snapshot of the old instance's state directory. */
-    public void leave() {
-        restart(setup);
-        old = stores.copy();
+    public void moveToOtherInstance() {
+        restart(options);
+        staleDirectory = stores.snapshot();
     }
 
     /** Hands the task back to the old instance, whose state directory is now stale. */
-    public void comeBack() {
-        StoreContents.Directory left = old;
-        if (left != null) {
-            restart(setup);
+    public void moveBack() {
+        SimulatedStores.DirectorySnapshot previous = staleDirectory;
+        if (previous != null) {
+            restart(options);
             configure();
-            long age = clock.millis() - left.at();
-            long tombstones =
-                    number(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), DEFAULT_TOMBSTONE_MILLIS);
+            long age = clock.millis() - previous.timeMillis();
+            long tombstones = longSetting(
+                    StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), DEFAULT_TOMBSTONE_MILLIS);
             // Kafka Streams deletes an older directory and restores the stores from their changelogs.
-            if (age <= LocalState.oldest(tombstones).toMillis()) {
-                stores.startOn(left, tombstones);
+            if (age <= RouterStateDirectory.maxStoreAge(tombstones).toMillis()) {
+                stores.restoreFrom(previous, tombstones);
             }
-            old = null;
+            staleDirectory = null;
         }
     }
 
     /** Processes a record without a transaction and crashes. Only the writes to the given store survive. */
-    public void takeTorn(Sent record, long offset, String store) {
+    public void processAndCrash(TopicRecord record, long offset, String store) {
         try {
             pipe(record, offset);
             stores.commitOnly(store);
         } finally {
             stores.abort();
-            abandon();
+            closeQuietly();
         }
     }
 
     /** Returns the entry counts of the stores for waiting rows, or an empty string if all are empty. */
-    public String waiting() {
-        return Stream.of(RouterTopology.LANE_STORE, RouterTopology.PARKED_STORE, RouterTopology.DUE_STORE)
-                .filter(name -> stores.entries(name) > 0)
-                .map(name -> name + "=" + stores.entries(name))
-                .reduce((left, right) -> left + " " + right)
+    public String describeWaitingRows() {
+        return Stream.of(RouterTopology.LANE_STORE, RouterTopology.WAITING_STORE, RouterTopology.DUE_STORE)
+                .filter(name -> stores.entryCount(name) > 0)
+                .map(name -> name + "=" + stores.entryCount(name))
+                .reduce((previous, next) -> previous + " " + next)
                 .orElse("");
     }
 
@@ -229,35 +232,36 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    private List<Sent> commit(Supplier<TopologyTestDriver> work) {
+    private List<TopicRecord> commit(Supplier<TopologyTestDriver> work) {
         try {
-            List<Sent> sent = sent(work.get());
-            long most = number(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), Long.MAX_VALUE);
-            if (stores.largestWrite() > most) {
+            List<TopicRecord> sent = readOutput(work.get());
+            long maxRequestSize =
+                    longSetting(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), Long.MAX_VALUE);
+            if (stores.largestWrite() > maxRequestSize) {
                 throw new IllegalStateException(
                         "RecordTooLargeException: %d bytes for a changelog, max.request.size is %d"
-                                .formatted(stores.largestWrite(), most));
+                                .formatted(stores.largestWrite(), maxRequestSize));
             }
             broker.accept(sent);
             stores.commit();
             return sent;
-        } catch (RuntimeException died) {
+        } catch (RuntimeException e) {
             stores.abort();
-            abandon();
-            throw new Died(died);
+            closeQuietly();
+            throw new RouterCrashedException(e);
         }
     }
 
     /** Closes a failed task. An exception from closing only repeats the original failure. */
-    private void abandon() {
+    private void closeQuietly() {
         try {
             close();
-        } catch (RuntimeException broken) {
+        } catch (RuntimeException ignored) {
             driver = null;
         }
     }
 
-    private TopologyTestDriver running() {
+    private TopologyTestDriver ensureStarted() {
         TopologyTestDriver running = driver;
         if (running == null) {
             running = start();
@@ -270,35 +274,35 @@ public final class SimulatedRouter implements AutoCloseable {
         settings = StreamsSettings.of(config());
     }
 
-    private long number(String key, long otherwise) {
+    private long longSetting(String key, long defaultValue) {
         Object value = settings.get(key);
-        return value == null ? otherwise : Long.parseLong(value.toString());
+        return value == null ? defaultValue : Long.parseLong(value.toString());
     }
 
     private TopologyTestDriver start() {
         configure();
         Topics topics = topics();
-        Decider decider = new Decider(routes, broker);
-        RowRules rules = new RowRules(
-                new Door(setup.maxMessageBytes()),
-                new LaneLimits(setup.laneRows(), 1 << 30, 1_000),
-                new Redaction(RedactConfig.NONE.secrets(), topics, setup.maxMessageBytes(), false, List.of()),
-                new LetterForm(setup.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
-        Assembly assembly = new Assembly(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
-        return new TopologyTestDriver(RouterTopology.of(assembly, stores), settings, Instant.ofEpochMilli(0));
+        RoutingDecider decider = new RoutingDecider(routes, broker);
+        RowPolicies rules = new RowPolicies(
+                new InputLimits(options.maxMessageBytes()),
+                new LaneLimits(options.laneRows(), 1 << 30, 1_000),
+                new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false, List.of()),
+                new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
+        RouterContext assembly = new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
+        return new TopologyTestDriver(RouterTopology.build(assembly, stores), settings, Instant.ofEpochMilli(0));
     }
 
-    private static List<Sent> sent(TopologyTestDriver running) {
-        List<Sent> sent = new ArrayList<>();
+    private static List<TopicRecord> readOutput(TopologyTestDriver running) {
+        List<TopicRecord> sent = new ArrayList<>();
         for (String topic : running.producedTopicNames()) {
             if (!topic.endsWith("-changelog")) {
                 running.createOutputTopic(topic, new ByteArrayDeserializer(), new ByteArrayDeserializer())
                         .readRecordsToList()
-                        .forEach(record -> sent.add(new Sent(
+                        .forEach(record -> sent.add(new TopicRecord(
                                 topic,
                                 record.key() == null ? null : Bytes.of(record.key()),
                                 record.value() == null ? null : Bytes.of(record.value()),
-                                KafkaHeaders.from(record.headers()))));
+                                KafkaHeaders.fromKafka(record.headers()))));
             }
         }
         return sent;
@@ -309,18 +313,18 @@ public final class SimulatedRouter implements AutoCloseable {
      * the rows.
      */
     @SuppressWarnings("unchecked")
-    private static AtomicLong offset(TopologyTestDriver running, String topic) {
+    private static AtomicLong offsetCounter(TopologyTestDriver running, String topic) {
         try {
             Field offsets = TopologyTestDriver.class.getDeclaredField("offsetsByTopicOrPatternPartition");
             offsets.setAccessible(true);
             var byPartition = (Map<TopicPartition, AtomicLong>) offsets.get(running);
             // The topics of subscriptions are read by a pattern, and share its offsets.
-            String source = OF_SUBSCRIPTIONS.matcher(topic).matches() ? OF_SUBSCRIPTIONS.pattern() : topic;
+            String source =
+                    SUBSCRIPTION_RETRY_TOPICS.matcher(topic).matches() ? SUBSCRIPTION_RETRY_TOPICS.pattern() : topic;
             return Objects.requireNonNull(byPartition.get(new TopicPartition(source, 0)), topic);
-        } catch (ReflectiveOperationException changed) {
+        } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
-                    "TopologyTestDriver's offset field has changed; adapt this method to the new Kafka version",
-                    changed);
+                    "TopologyTestDriver's offset field has changed; adapt this method to the new Kafka version", e);
         }
     }
 
@@ -333,13 +337,13 @@ public final class SimulatedRouter implements AutoCloseable {
                 new Namespace("shop"),
                 new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
                 new KafkaConfig("nowhere:9092", Map.of()),
-                new TopicsConfig(1, 1, 1, true, setup.maxMessageBytes(), Duration.ofDays(14)),
+                new TopicsConfig(1, 1, 1, true, options.maxMessageBytes(), Duration.ofDays(14)),
                 new EngineConfig(
                         Duration.ofMillis(10), 4096, 32768, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)),
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RETRY,
-                        setup.atLeastOnce()
+                        options.atLeastOnce()
                                 ? RouterConfig.Guarantee.AT_LEAST_ONCE
                                 : RouterConfig.Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Timeout;
 @RealParts
 class SimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 1_000);
+    private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", 1_000);
 
-    private static final Duration TIME = Duration.parse(System.getProperty("simulation.time", "PT1M"));
+    private static final Duration RUN_DURATION = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 
     /** Deterministic: every build runs the same scenarios. */
     @Test
@@ -26,9 +26,9 @@ class SimulationTest {
     @Tag("ci")
     void fixedSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long first = Long.getLong("simulation.seed", 1);
-        try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
-            for (int i = 0; i < HISTORIES; i++) {
-                play(player, first + i);
+        try (ScenarioRunner runner = new ScenarioRunner(stack.jdbcUrl(), stack.database())) {
+            for (int i = 0; i < SCENARIO_COUNT; i++) {
+                runSeed(runner, first + i);
             }
         }
     }
@@ -38,25 +38,25 @@ class SimulationTest {
     @Timeout(value = 30, unit = TimeUnit.DAYS)
     void randomSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long seed = Long.getLong("simulation.seed", new SplittableRandom().nextLong(Long.MAX_VALUE / 2));
-        try (Player player = new Player(stack.jdbcUrl(), stack.database())) {
-            long end = System.nanoTime() + TIME.toNanos();
+        try (ScenarioRunner runner = new ScenarioRunner(stack.jdbcUrl(), stack.database())) {
+            long end = System.nanoTime() + RUN_DURATION.toNanos();
             do {
-                play(player, seed++);
+                runSeed(runner, seed++);
             } while (System.nanoTime() - end < 0);
         }
     }
 
-    private static void play(Player player, long seed) throws SQLException {
-        History history = Histories.of(seed);
-        Violation broken;
+    private static void runSeed(ScenarioRunner runner, long seed) throws SQLException {
+        SimulationScenario scenario = ScenarioGenerator.of(seed);
+        GuaranteeViolation violation;
         try {
-            broken = player.play(history);
-        } catch (SQLException | RuntimeException unexpected) {
-            throw new AssertionError("-Dsimulation.seed=%d:%n%s".formatted(seed, history), unexpected);
+            violation = runner.run(scenario);
+        } catch (SQLException | RuntimeException e) {
+            throw new AssertionError("-Dsimulation.seed=%d:%n%s".formatted(seed, scenario), e);
         }
-        if (broken != null) {
-            History shortest = player.shortest(history, broken.promise());
-            fail("-Dsimulation.seed=%d: %s%nShortest failing scenario:%n%s", seed, broken.getMessage(), shortest);
+        if (violation != null) {
+            SimulationScenario shortest = runner.shrink(scenario, violation.guarantee());
+            fail("-Dsimulation.seed=%d: %s%nShortest failing scenario:%n%s", seed, violation.getMessage(), shortest);
         }
     }
 }

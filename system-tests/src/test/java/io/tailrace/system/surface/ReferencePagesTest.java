@@ -58,7 +58,7 @@ class ReferencePagesTest {
 
     @Test
     void commandLine() throws Exception {
-        List<List<String>> rows = leaves(Verbs.root())
+        List<List<String>> rows = leaves(CliSurface.root())
                 .map(CommandLine::getCommandSpec)
                 .map(verb -> List.of(
                         "`" + verb.qualifiedName().replaceFirst("^\\S+ ", "") + "`",

@@ -20,30 +20,30 @@ class ReleasedSurfaceTest {
 
     @Test
     void java() throws Exception {
-        ReleasedSurface.of("java").holds(JavaTypes.lines());
+        ReleasedSurface.of("java").assertCompatible(JavaSurface.lines());
     }
 
     @Test
     void commandLine() throws Exception {
-        ReleasedSurface.of("command-line").holds(Verbs.lines());
+        ReleasedSurface.of("command-line").assertCompatible(CliSurface.lines());
     }
 
     @Test
     void configuration() throws Exception {
         ReleasedSurface released = ReleasedSurface.of("configuration");
-        released.holds(ConfigurationKeys.lines(released.lines()));
+        released.assertCompatible(ConfigurationSurface.lines(released.lines()));
     }
 
     @Test
     void sql(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace("app"), "shop"));
-            ReleasedSurface.of("sql").holds(SqlObjects.lines(connection, TableNames.DEFAULT.schema()));
+            ReleasedSurface.of("sql").assertCompatible(SqlSurface.lines(connection, TableNames.DEFAULT.schema()));
         }
     }
 
     @Test
     void headersTopicsAndReasons() throws Exception {
-        ReleasedSurface.of("names").holds(StoredNames.lines());
+        ReleasedSurface.of("names").assertCompatible(StoredNames.lines());
     }
 }

@@ -34,15 +34,15 @@ final class StoredNames {
         }
         Namespace app = new Namespace("app");
         // Each value serves as both channel name and source name.
-        for (String word : List.of(Topics.EVENTS, Topics.COMMANDS, "billing")) {
-            add(lines, "topic", new Topics(app), word);
-            add(lines, "slot, publication, group or transactional id", app, word);
+        for (String argument : List.of(Topics.EVENTS, Topics.COMMANDS, "billing")) {
+            add(lines, "topic", new Topics(app), argument);
+            add(lines, "slot, publication, group or transactional id", app, argument);
         }
         return lines;
     }
 
     /** Adds the result of each public String method of the object, passing the same value for all parameters. */
-    private static void add(Set<String> lines, String kind, Object names, String word)
+    private static void add(Set<String> lines, String kind, Object names, String argument)
             throws ReflectiveOperationException {
         for (Method method : names.getClass().getDeclaredMethods()) {
             boolean isName = method.getReturnType() == String.class
@@ -52,13 +52,13 @@ final class StoredNames {
                     && Arrays.stream(method.getParameterTypes()).allMatch(type -> type == String.class);
             if (isName) {
                 try {
-                    Object[] words = Collections.nCopies(method.getParameterCount(), word)
+                    Object[] arguments = Collections.nCopies(method.getParameterCount(), argument)
                             .toArray();
-                    lines.add(kind + ": " + method.invoke(names, words));
-                } catch (InvocationTargetException hasNone) {
+                    lines.add(kind + ": " + method.invoke(names, arguments));
+                } catch (InvocationTargetException e) {
                     // Events have no redelivery topic.
-                    if (!(hasNone.getCause() instanceof IllegalArgumentException)) {
-                        throw hasNone;
+                    if (!(e.getCause() instanceof IllegalArgumentException)) {
+                        throw e;
                     }
                 }
             }

@@ -1,0 +1,102 @@
+package io.tailrace.benchmarks.harness;
+
+import io.tailrace.benchmarks.contender.RowNumber;
+import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.embedded.harness.Wait;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+
+/** Recreates the topics for each contender and counts the rows that it delivered. */
+public final class BenchmarkTopics implements AutoCloseable {
+
+    /** Tailrace's default. */
+    private static final int PARTITIONS = 12;
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final String bootstrapServers;
+    private final Admin admin;
+
+    BenchmarkTopics(String bootstrapServers) {
+        this.bootstrapServers = bootstrapServers;
+        this.admin = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers));
+    }
+
+    /** The numbers of distinct rows and of duplicates in a topic. */
+    public record TopicCounts(int distinct, int repeated) {}
+
+    /** Deletes all consumer groups and all topics except {@code kept}, then creates {@code topics}. */
+    public void reset(Set<String> kept, List<String> topics) throws Exception {
+        removeGroups();
+        admin.deleteTopics(topicsExcept(kept)).all().get();
+        if (!Wait.until(TIMEOUT, 50, () -> topicsExcept(kept).isEmpty())) {
+            throw new IllegalStateException("timed out deleting topics: " + topicsExcept(kept));
+        }
+        admin.createTopics(topics.stream()
+                        .map(topic -> new NewTopic(topic, PARTITIONS, (short) 1))
+                        .toList())
+                .all()
+                .get();
+    }
+
+    /** Counts a topic's committed records, which must be rows 0 to {@code wanted} - 1. */
+    public TopicCounts read(String topic, int wanted) {
+        BitSet seen = new BitSet(wanted);
+        AtomicInteger records = new AtomicInteger();
+        try (TopicScan scan = scan(topic)) {
+            scan.readToEnd(TIMEOUT, row -> {
+                int number = RowNumber.find(row.value());
+                if (number < 0 || number >= wanted) {
+                    throw new IllegalStateException(
+                            "%s contains a record that this run did not write".formatted(topic));
+                }
+                seen.set(number);
+                records.incrementAndGet();
+            });
+        }
+        return new TopicCounts(seen.cardinality(), records.get() - seen.cardinality());
+    }
+
+    TopicScan scan(String topic) {
+        return new TopicScan(bootstrapServers, List.of(topic));
+    }
+
+    /** Removes members explicitly, because static members outlive their JVM until the session expires. */
+    private void removeGroups() throws InterruptedException, ExecutionException {
+        List<String> groups = admin.listGroups().all().get().stream()
+                .map(GroupListing::groupId)
+                .toList();
+        var described = admin.describeConsumerGroups(groups).all().get();
+        for (ConsumerGroupDescription group : described.values()) {
+            if (!group.members().isEmpty()) {
+                admin.removeMembersFromConsumerGroup(group.groupId(), new RemoveMembersFromConsumerGroupOptions())
+                        .all()
+                        .get();
+            }
+        }
+        admin.deleteConsumerGroups(groups).all().get();
+    }
+
+    private Set<String> topicsExcept(Set<String> kept) throws InterruptedException, ExecutionException {
+        Set<String> names = new HashSet<>(admin.listTopics().names().get());
+        names.removeAll(kept);
+        return names;
+    }
+
+    @Override
+    public void close() {
+        admin.close();
+    }
+}

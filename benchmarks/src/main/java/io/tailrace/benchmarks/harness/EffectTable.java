@@ -1,0 +1,66 @@
+package io.tailrace.benchmarks.harness;
+
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.embedded.harness.Wait;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+
+/** Queries the rows that handlers write, one for each command that ran. Ranges of command numbers exclude their end. */
+record EffectTable(Connection connection) implements AutoCloseable {
+
+    static final long TIMEOUT_SECONDS = 300;
+
+    /** Waits until all commands of the range have run. */
+    void await(int from, int to) throws SQLException {
+        int expected = to - from;
+        String count = "SELECT count(DISTINCT number)" + range(from, to);
+        // Counting takes CPU time from the contender, so the cheap check of the sequence comes first.
+        boolean done = Wait.until(
+                Duration.ofSeconds(TIMEOUT_SECONDS),
+                200,
+                () -> number("SELECT last_value FROM effect_seq_seq") >= expected && number(count) >= expected);
+        if (!done) {
+            throw new IllegalStateException(
+                    "only %d of %d commands ran before the timeout".formatted(number(count), expected));
+        }
+    }
+
+    int countDuplicates() throws SQLException {
+        return (int) number("SELECT count(*) - count(DISTINCT number) FROM effect WHERE number >= 0");
+    }
+
+    /** Counts the commands that ran after a later one of their key. */
+    int countOutOfOrder(int from, int to) throws SQLException {
+        String runs = "SELECT number, max(number) OVER (PARTITION BY key ORDER BY seq) AS latest" + range(from, to);
+        return (int) number("SELECT count(*) FROM (" + runs + ") run WHERE number < latest");
+    }
+
+    /** The time of the last effect, in microseconds since the epoch. */
+    long lastMicros(int from, int to) throws SQLException {
+        return number("SELECT (EXTRACT(epoch FROM max(written_at)) * 1000000)::bigint" + range(from, to));
+    }
+
+    /** Records when each command first started, with {@code from} as row 0. */
+    void loadStartTimes(ArrivalTimes arrivals, int from, int to) throws SQLException {
+        SqlRunner.forEach(
+                connection,
+                "SELECT number, began_micros" + range(from, to),
+                row -> Map.entry(row.getInt(1), row.getLong(2)),
+                start -> arrivals.add(start.getKey() - from, start.getValue()));
+    }
+
+    @Override
+    public void close() throws SQLException {
+        connection.close();
+    }
+
+    private static String range(int from, int to) {
+        return " FROM effect WHERE number >= " + from + " AND number < " + to;
+    }
+
+    private long number(String query) throws SQLException {
+        return SqlRunner.list(connection, query, row -> row.getLong(1)).get(0);
+    }
+}

@@ -1,0 +1,117 @@
+package io.tailrace.broker;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.Timer;
+
+/**
+ * Reads offset ranges of Kafka topics without a consumer group. Skips offsets that retention deletes meanwhile. Not
+ * thread-safe.
+ */
+public final class TopicScanner implements AutoCloseable {
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    private final KafkaConsumer<byte[], byte[]> consumer;
+
+    /** Creates a {@code read_committed} consumer, unless the overrides set another isolation level. */
+    public TopicScanner(KafkaConfig kafka, Map<String, Object> overrides) {
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        // The consumer prefetches, and close() waits for the pending fetch.
+        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        settings.putAll(overrides);
+        this.consumer = KafkaClients.consumer(settings);
+    }
+
+    static TopicScanner uncommitted(KafkaConfig kafka) {
+        return new TopicScanner(kafka, Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_uncommitted"));
+    }
+
+    /** @throws UnknownTopicOrPartitionException if the topic is missing */
+    public List<TopicPartition> partitions(String topic) {
+        List<PartitionInfo> found = consumer.partitionsFor(topic);
+        if (found.isEmpty()) {
+            throw new UnknownTopicOrPartitionException("topic " + topic + " is missing");
+        }
+        return found.stream()
+                .map(info -> new TopicPartition(topic, info.partition()))
+                .toList();
+    }
+
+    boolean exists(TopicPartition partition) {
+        return partition.partition() < consumer.partitionsFor(partition.topic()).size();
+    }
+
+    /** Returns the offset at which the last read ended. */
+    public long position(TopicPartition partition) {
+        return consumer.position(partition);
+    }
+
+    public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
+        return consumer.beginningOffsets(partitions);
+    }
+
+    /** Returns the last stable offsets, or the high watermarks when reading uncommitted records. */
+    public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+        return consumer.endOffsets(partitions);
+    }
+
+    /** Returns the offsets at a distance before the ends, but not before the log start. */
+    Map<TopicPartition, Long> offsetsBefore(Map<TopicPartition, Long> ends, long distance) {
+        Map<TopicPartition, Long> from = new HashMap<>(beginningOffsets(ends.keySet()));
+        ends.forEach((partition, end) -> from.merge(partition, end - distance, Math::max));
+        return from;
+    }
+
+    /**
+     * Reads at least up to the end offsets; the last poll may return later records.
+     *
+     * @throws TimeoutException if no record arrives within the timeout before an end is reached
+     */
+    public void read(
+            Map<TopicPartition, Long> from,
+            Map<TopicPartition, Long> ends,
+            Duration timeout,
+            Consumer<ConsumerRecord<byte[], byte[]>> reader) {
+        consumer.assign(from.keySet());
+        from.forEach(consumer::seek);
+        Timer timer = Time.SYSTEM.timer(timeout);
+        ends.forEach((partition, end) -> {
+            // The position also advances past aborted records and markers, which poll does not return.
+            while (consumer.position(partition) < end) {
+                timer.update();
+                if (timer.isExpired()) {
+                    throw new TimeoutException(
+                            "%s was not read to its end at offset %s: no record arrived for %s s. A transaction is open, or the broker is down"
+                                    .formatted(partition, end, timeout.toSeconds()));
+                }
+                ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+                records.forEach(reader);
+                if (!records.isEmpty()) {
+                    timer.updateAndReset(timeout.toMillis());
+                }
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        consumer.close(CloseOptions.timeout(Duration.ofSeconds(1)));
+    }
+}

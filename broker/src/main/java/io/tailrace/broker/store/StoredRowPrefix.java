@@ -1,0 +1,30 @@
+package io.tailrace.broker.store;
+
+import io.tailrace.contract.record.Place;
+import java.util.Arrays;
+
+/**
+ * The leading fields of a waiting row in the router's state store: its sequence number and state. Only the router
+ * decodes the rest.
+ */
+public record StoredRowPrefix(Place place, RowState state) {
+
+    private static final int FORMAT_VERSION = 1;
+
+    /** Stored by index: add states only at the end. */
+    private static final RowState[] STORED_STATES = {RowState.WAITING, RowState.DISPATCHED, RowState.STOPPED};
+
+    public ByteWriter writeTo(ByteWriter out) {
+        int index = Arrays.asList(STORED_STATES).indexOf(state);
+        if (index < 0) {
+            throw new IllegalStateException("a row in state ABSENT must be deleted, not stored");
+        }
+        return out.writeByte(FORMAT_VERSION).writeVarlong(place.packed()).writeByte(index + 1);
+    }
+
+    public static StoredRowPrefix read(ByteReader in) {
+        in.readVersion(FORMAT_VERSION, "a waiting row");
+        return new StoredRowPrefix(
+                Place.unpacked(in.readVarlong()), in.readEnum(STORED_STATES, "a waiting row has unknown state"));
+    }
+}

@@ -1,0 +1,148 @@
+package io.tailrace.engine.mapping;
+
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.engine.mapping.MappedChange.ChangeType;
+import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.wal.ColumnLayout;
+import io.tailrace.engine.wal.WalChange;
+import io.tailrace.engine.wal.WalLocation;
+import java.nio.charset.StandardCharsets;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Classifies decoded WAL changes and maps rows and messages to raw Kafka records. Payloads are never parsed. Not
+ * thread-safe: each Debezium run has its own mapper.
+ */
+public final class ChangeMapper {
+
+    /** Prefix of the control messages that the SQL functions write. */
+    public static final String CONTROL_PREFIX = "tailrace.control";
+
+    /** Prefix of the WAL messages that carry events. */
+    public static final String OUTBOX_PREFIX = "tailrace.outbox";
+
+    /** Bounds the mapper cache, which grows whenever a table is altered. */
+    private static final int MAX_CACHED_MAPPERS = 64;
+
+    private final CaptureSettings settings;
+    private final ControlMapper controlMapper;
+    private final MessageMapper messageMapper;
+    private final CaptureWarnings warnings;
+    private final Pattern heartbeat;
+    /** The mapper for each column list; empty for a table that is not captured. */
+    private final Map<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
+
+    // Commit time and transaction id are formatted once per transaction.
+    private final InstantFormatter instantFormatter = new InstantFormatter();
+    private long timeMicros = Long.MIN_VALUE;
+    private Bytes time = Bytes.utf8("");
+    private long xidNumber = Long.MIN_VALUE;
+    private Bytes xid = Bytes.utf8("");
+
+    public ChangeMapper(CaptureSettings settings) {
+        this.settings = Objects.requireNonNull(settings);
+        this.warnings = new CaptureWarnings(settings.slot(), settings.mode());
+        this.controlMapper = new ControlMapper(settings, warnings);
+        this.messageMapper = new MessageMapper(settings);
+        // A heartbeat of release 0.1.0 has only the slot.
+        this.heartbeat = Pattern.compile(Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?");
+    }
+
+    /** Maps a change. Never throws because of a row's content. */
+    public MappedChange map(WalChange change) {
+        if (change.isCommit()) {
+            return new MappedChange(change.location(), ChangeType.COMMIT, Optional.empty());
+        }
+        return change.columns() == null ? mapMessage(change) : mapRow(change, change.columns());
+    }
+
+    private MappedChange mapRow(WalChange change, ColumnLayout columns) {
+        WalLocation location = change.location();
+        Optional<TableRowMapper> cached = rowMappers.get(columns);
+        if (cached == null) {
+            if (rowMappers.size() >= MAX_CACHED_MAPPERS) {
+                rowMappers.clear();
+            }
+            cached = TableRowMapper.of(settings, columns);
+            rowMappers.put(columns, cached);
+        }
+        if (cached.isEmpty()) {
+            return new MappedChange(location, ChangeType.OTHER, Optional.empty());
+        }
+        TableRowMapper mapper = cached.get();
+        if (mapper.kind() == RecordKind.EVENT) {
+            warnings.checkMode(OutboxMode.TABLE);
+        }
+        return new MappedChange(
+                location,
+                ChangeType.ROW,
+                Optional.of(mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location))));
+    }
+
+    private MappedChange mapMessage(WalChange message) {
+        WalLocation location = message.location();
+        String prefix = message.prefix();
+        if (prefix == null || !(message.values()[0] instanceof byte[] bytes)) {
+            return new MappedChange(location, ChangeType.OTHER, Optional.empty());
+        }
+        // A non-transactional message is delivered even if its writer rolled back, so it is ignored.
+        if (location.txId() == 0) {
+            if (prefix.equals(OUTBOX_PREFIX)) {
+                warnings.warnNonTransactional();
+            }
+            return new MappedChange(location, ChangeType.OTHER, Optional.empty());
+        }
+        return switch (prefix) {
+            case OUTBOX_PREFIX -> mapEvent(location, bytes);
+            case CONTROL_PREFIX -> {
+                Optional<CapturedRecord> record = controlMapper.map(bytes, ceTime(location), xid(location));
+                yield new MappedChange(location, record.isPresent() ? ChangeType.CONTROL : ChangeType.OTHER, record);
+            }
+            case SourceDatabase.HEARTBEAT_PREFIX -> mapHeartbeat(location, bytes);
+            default -> new MappedChange(location, ChangeType.OTHER, Optional.empty());
+        };
+    }
+
+    private MappedChange mapHeartbeat(WalLocation location, byte[] content) {
+        Matcher matcher = heartbeat.matcher(new String(content, StandardCharsets.UTF_8));
+        if (!matcher.matches()) {
+            return new MappedChange(location, ChangeType.OTHER, Optional.empty());
+        }
+        OptionalLong oldest =
+                matcher.group(1) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(matcher.group(1)));
+        return new MappedChange(location, ChangeType.HEARTBEAT, Optional.empty(), oldest);
+    }
+
+    private MappedChange mapEvent(WalLocation location, byte[] content) {
+        Optional<CapturedRecord> record = messageMapper.map(content, location, ceTime(location), xid(location));
+        if (record.isEmpty()) {
+            return new MappedChange(location, ChangeType.OTHER, record);
+        }
+        warnings.checkMode(OutboxMode.MESSAGE);
+        return new MappedChange(location, ChangeType.ROW, record);
+    }
+
+    private Bytes ceTime(WalLocation location) {
+        if (location.commitMicros() != timeMicros) {
+            timeMicros = location.commitMicros();
+            time = Bytes.utf8(instantFormatter.format(timeMicros));
+        }
+        return time;
+    }
+
+    private Bytes xid(WalLocation location) {
+        if (location.txId() != xidNumber) {
+            xidNumber = location.txId();
+            xid = Bytes.utf8(Long.toString(xidNumber));
+        }
+        return xid;
+    }
+}

@@ -1,0 +1,291 @@
+package io.tailrace.engine.recovery;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.publish.CaptureSettingsFactory;
+import io.tailrace.engine.publish.EngineTopics;
+import io.tailrace.engine.publish.RawProducer;
+import io.tailrace.engine.source.Lsn;
+import io.tailrace.engine.source.PreflightCheck;
+import io.tailrace.engine.source.PreflightCheck.Problem;
+import io.tailrace.engine.source.PreflightResult;
+import io.tailrace.engine.source.RecreatedSlot;
+import io.tailrace.engine.source.SlotLease;
+import io.tailrace.engine.source.SourceConnections;
+import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.TableTopicComparison;
+import io.tailrace.engine.source.WalPosition;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Closes or accepts a gap between the tables and the raw topics, so that a refused engine can start again.
+ *
+ * <p>A recovery can be killed after any step and run again:
+ *
+ * <pre>
+ * step                              state after a kill               next recovery
+ * 1 acquire the lease               unchanged                        starts over
+ * 2 fence the producer              previous holder cannot write     starts over
+ * 3 scan the raw topics             unchanged                        starts over
+ * 4 mark the source as started,     engine is refused                starts over
+ *   store a refusal
+ * 5 replace the slot                slot is missing or ahead of the  replaces it again; newer rows are in
+ *                                   position; engine is refused      the new snapshot
+ * 6 publish missing rows in chunks  the same, some rows published    finds those, publishes the rest
+ * 7 commit the new slot's position, done; engine starts              finds nothing missing, but still
+ *   then clear the refusal                                           replaces the slot
+ * </pre>
+ *
+ * <p>No row is duplicated: the topics are scanned after fencing, and a later recovery finds the records of step 6. No
+ * row is lost: it is either in the new slot's snapshot or in its stream. Publishing from the tables always replaces the
+ * slot, so there is only one path to test.
+ *
+ * <p>Single use; not thread-safe.
+ */
+public final class GapRecovery {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GapRecovery.class);
+
+    /** A refused engine in a restart loop holds the lease briefly on each attempt. */
+    private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(200);
+
+    /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
+    private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
+
+    private static final String BEYOND_RETENTION =
+            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
+                    + "days. A row of that period without a record may or may not have been published. Choose a limit with "
+                    + "--since INSTANT: the position's time avoids duplicates; one day before the second time also includes the"
+                    + " rows of open transactions";
+
+    private final TailraceConfig config;
+    private final RecoveryRequest request;
+    private final Clock clock;
+    private final Consumer<String> progress;
+    private final SourceConnections connections;
+    private final PreflightCheck preflight;
+    private final SourceDatabase source;
+    private final EngineTopics topics;
+
+    /** @param progress receives a message for each step */
+    public GapRecovery(TailraceConfig config, RecoveryRequest request, Clock clock, Consumer<String> progress) {
+        this.config = config;
+        this.request = request;
+        this.clock = clock;
+        this.progress = progress;
+        this.connections = new SourceConnections(config.source());
+        this.preflight = PreflightCheck.of(config);
+        this.source = new SourceDatabase(connections, preflight);
+        this.topics = new EngineTopics(config);
+    }
+
+    /**
+     * Runs the recovery. It can be repeated after a database or Kafka failure.
+     *
+     * @throws StartRefused if an engine is running, a recovery cannot fix a problem, or there is no gap to accept
+     */
+    public RecoveryReport run() throws SQLException {
+        try (SlotLease lease = acquireLease()) {
+            List<Problem> problems = preflight.checkPrerequisites(source.readState());
+            if (!problems.isEmpty()) {
+                throw new StartRefused(problems.stream().map(Problem::text).toList());
+            }
+            if (request.dryRun()) {
+                return dryRun(assess(topics.ids()));
+            }
+            EngineTopics.TopicIds ids = topics.ensure(config.topics().autoCreate());
+            lease.verifyHeld();
+            if (!source.freeSlot()) {
+                throw new StartRefused(
+                        "Slot %s is still in use by a backend that could not be terminated. Find it with: SELECT * FROM pg_stat_replication"
+                                .formatted(config.slot()));
+            }
+            try (RawProducer producer = topics.createProducer()) {
+                producer.initTransactions();
+                PreflightResult assessment = assess(ids);
+                RecoveryResult outcome = request.mode() == RecoveryRequest.RecoveryMode.FROM_TABLE
+                        ? publishFromTables(assessment, lease, producer)
+                        : acceptGap(assessment, lease);
+                producer.commit(
+                        outcome.position(),
+                        outcome.auditRecord(config.topicNames().operations(), clock.instant()));
+                source.clearRefusal();
+                LOG.warn(
+                        "Recovered by {}: slot={} gap={}..{} events={} commands={} position={}",
+                        request.mode().text(),
+                        config.slot(),
+                        assessment.gapFrom(),
+                        Lsn.format(outcome.gapTo()),
+                        outcome.published().events(),
+                        outcome.published().commands(),
+                        outcome.position().toJson());
+                return outcome.report();
+            }
+        }
+    }
+
+    private PreflightResult assess(EngineTopics.TopicIds ids) throws SQLException {
+        Optional<WalPosition> last = topics.lastPosition(ids);
+        return preflight.assess(source.readState(last), last, ids.rawEvents(), ids.rawCommands());
+    }
+
+    private RecoveryReport dryRun(PreflightResult assessment) throws SQLException {
+        try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
+            RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
+            comparison.compare(Optional.empty(), comparisonStart(assessment, scanner));
+            return buildResult(assessment, scanner, assessment.facts().flushLsn(), summarize(scanner, comparison))
+                    .report();
+        }
+    }
+
+    private RecoveryResult publishFromTables(PreflightResult assessment, SlotLease lease, RawProducer producer)
+            throws SQLException {
+        if (assessment.isResumable()) {
+            refuseUnreadMessages(assessment);
+        }
+        try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
+            RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
+            // It may refuse, so it comes before the slot is replaced.
+            Optional<Instant> since = comparisonStart(assessment, scanner);
+            long startLsn;
+            try (RecreatedSlot slot = replaceSlot(lease)) {
+                progress.accept("comparing the tables with the raw topics");
+                comparison.compare(Optional.of(slot), since);
+                startLsn = slot.startLsn();
+            }
+            RecoveryReport.ComparisonSummary compared = summarize(scanner, comparison);
+            progress.accept("publishing %,d missing outbox rows and %,d missing command rows"
+                    .formatted(compared.events().missing(), compared.commands().missing()));
+            RecoveryResult outcome = buildResult(assessment, scanner, startLsn, compared);
+            MissingRowPublisher republisher =
+                    new MissingRowPublisher(producer, CaptureSettingsFactory.of(config, outcome.epoch()), progress);
+            return outcome.withPublished(republisher.publish(comparison.missing()));
+        }
+    }
+
+    private RecoveryResult acceptGap(PreflightResult assessment, SlotLease lease) throws SQLException {
+        if (assessment.problems().isEmpty()) {
+            throw new StartRefused(
+                    "There is no gap to accept: slot %s matches its position, and an engine can start."
+                                    .formatted(config.slot())
+                            + " If rows were skipped while the publication was altered, run: tailrace engine recover --from-table --dry-run");
+        }
+        RawTopicScanner scanner = new RawTopicScanner(config, null, progress);
+        // Without a position, the epoch must be read from the raw topics.
+        if (assessment.lastPosition().isEmpty()) {
+            scanner.scan(assessment.resourceIds());
+        }
+        if (assessment.isResumable()) {
+            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null);
+        }
+        try (RecreatedSlot slot = replaceSlot(lease)) {
+            return buildResult(assessment, scanner, slot.startLsn(), null);
+        }
+    }
+
+    private RecoveryResult buildResult(
+            PreflightResult assessment,
+            RawTopicScanner scanner,
+            long gapTo,
+            RecoveryReport.@Nullable ComparisonSummary compared) {
+        int epoch = assessment.lastPosition().map(WalPosition::epoch).orElse(scanner.highestEpoch());
+        return new RecoveryResult(
+                request, config.slot(), assessment, gapTo, epoch, compared, MissingRowPublisher.PublishedCounts.NONE);
+    }
+
+    private static RecoveryReport.ComparisonSummary summarize(RawTopicScanner scanner, TableTopicComparison comparison)
+            throws SQLException {
+        return new RecoveryReport.ComparisonSummary(
+                scanner.count(RecordKind.EVENT),
+                scanner.count(RecordKind.COMMAND),
+                comparison.countEvents(),
+                comparison.countCommands());
+    }
+
+    /** The time from which rows are compared with records. Earlier records may have expired. */
+    private Optional<Instant> comparisonStart(PreflightResult assessment, RawTopicScanner scanner) {
+        if (request.since().isPresent()) {
+            return request.since();
+        }
+        Optional<Instant> complete = scanner.completeSince(clock.instant());
+        if (complete.isEmpty() || assessment.lastPosition().isEmpty()) {
+            return complete;
+        }
+        // One quiet partition makes the whole topic look incomplete. Rows that committed after the position are
+        // compared anyway.
+        WalPosition.ReadHistory history = assessment.lastPosition().get().history();
+        Instant openSince = Instant.ofEpochMilli(Math.min(history.openSinceMs(), history.readUpToMs()));
+        Instant unread = openSince.minus(LOOKBACK_MARGIN);
+        Duration retention = config.topics().rawRetention();
+        if (unread.isBefore(clock.instant().minus(retention))) {
+            throw new StartRefused(BEYOND_RETENTION.formatted(
+                    Instant.ofEpochMilli(history.readUpToMs()),
+                    openSince,
+                    config.topicNames().rawEvents(),
+                    retention.toDays()));
+        }
+        return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
+    }
+
+    /** Applications may call {@code emit} whatever {@code outbox.mode} says. */
+    private void refuseUnreadMessages(PreflightResult assessment) throws SQLException {
+        long unread = RecreatedSlot.countUnreadMessages(
+                connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
+        if (unread > 0) {
+            String first = assessment.refusals().isEmpty()
+                    ? ""
+                    : "tailrace engine recover --accept-gap --note WHY (it keeps the slot), then ";
+            throw new StartRefused(
+                    ("--from-table replaces the slot, which holds the only copy of up to %s events written by emit."
+                                    + "\n  To keep them, run %san engine until it has caught up. Pause the callers of emit and repeat --from-table."
+                                    + "\n  To give them up: SELECT pg_drop_replication_slot('%s')")
+                            .formatted(unread, first, config.slot()));
+        }
+    }
+
+    /**
+     * Blocks engine starts, then replaces the slot. The new slot alone would not block them: on a restored database it
+     * may start before the position.
+     */
+    private RecreatedSlot replaceSlot(SlotLease lease) throws SQLException {
+        source.markStarted();
+        lease.verifyHeld();
+        source.storeRefusal("A recovery was interrupted. Run it again: tailrace engine recover --from-table");
+        return RecreatedSlot.replace(connections, config.slot(), progress);
+    }
+
+    private SlotLease acquireLease() throws SQLException {
+        long deadline = System.nanoTime() + LEASE_TIMEOUT.toNanos();
+        try (SlotLease.Candidate candidate = new SlotLease.Candidate(connections, config.slot())) {
+            while (true) {
+                Optional<SlotLease> lease = candidate.tryAcquire();
+                if (lease.isPresent()) {
+                    return lease.get();
+                }
+                if (System.nanoTime() - deadline > 0) {
+                    throw new StartRefused(
+                            "An engine runs for slot %s (%s). Stop all engines of this slot, including standbys, which would take over"
+                                    .formatted(
+                                            config.slot(),
+                                            SlotLease.describeHolder(connections, config.slot())
+                                                    .orElse("its lease is held")));
+                }
+                LockSupport.parkNanos(LEASE_POLL_INTERVAL.toNanos());
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.tailrace.engine.recovery;
+
+import io.tailrace.engine.mapping.CaptureSettings;
+import io.tailrace.engine.mapping.CapturedRecord;
+import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.publish.RawProducer;
+import io.tailrace.engine.source.MissingRows;
+import io.tailrace.engine.wal.ColumnLayout;
+import io.tailrace.engine.wal.WalChange;
+import io.tailrace.engine.wal.WalLocation;
+import io.tailrace.schema.CapturedColumns;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Publishes the rows that a recovery found missing, in Kafka transactions of limited size. It uses the same mapper as
+ * the WAL stream. Not thread-safe.
+ */
+final class MissingRowPublisher {
+
+    /** A transaction must end long before its timeout. */
+    private static final int MAX_CHUNK_ROWS = 2_000;
+
+    private static final long MAX_CHUNK_BYTES = 8L << 20;
+    private static final int PROGRESS_INTERVAL_ROWS = 10_000;
+
+    private final RawProducer producer;
+    private final ChangeMapper mapper;
+    private final Consumer<String> progress;
+    private final List<CapturedRecord> chunk = new ArrayList<>();
+    private long chunkBytes;
+    private long published;
+    private long reported;
+
+    /** Numbers of published records. */
+    record PublishedCounts(long events, long commands, long actions) {
+        static final PublishedCounts NONE = new PublishedCounts(0, 0, 0);
+    }
+
+    MissingRowPublisher(RawProducer producer, CaptureSettings settings, Consumer<String> progress) {
+        this.producer = producer;
+        this.mapper = new ChangeMapper(settings);
+        this.progress = progress;
+    }
+
+    PublishedCounts publish(MissingRows rows) throws SQLException {
+        long events = rows.readEvents(sink(ColumnLayout.named(CapturedColumns.OUTBOX)));
+        long commands = rows.readCommands(sink(ColumnLayout.named(CapturedColumns.COMMAND)));
+        // Control messages must follow the rows that they refer to.
+        long actions = rows.readControlMessages((xid, micros, values) -> {
+            byte[] content = String.valueOf(values[0]).getBytes(StandardCharsets.UTF_8);
+            add(WalChange.message(new WalLocation(0, xid, 0, micros), ChangeMapper.CONTROL_PREFIX, content));
+        });
+        if (!chunk.isEmpty()) {
+            commit();
+        }
+        return new PublishedCounts(events, commands, actions);
+    }
+
+    private MissingRows.RowSink sink(ColumnLayout columns) {
+        return (xid, micros, values) -> add(WalChange.row(new WalLocation(0, xid, 0, micros), columns, values));
+    }
+
+    private void add(WalChange change) {
+        chunk.add(mapper.map(change).record().orElseThrow());
+        chunkBytes += change.bytes();
+        if (chunk.size() >= MAX_CHUNK_ROWS || chunkBytes >= MAX_CHUNK_BYTES) {
+            commit();
+        }
+    }
+
+    private void commit() {
+        producer.commit(chunk);
+        published += chunk.size();
+        chunk.clear();
+        chunkBytes = 0;
+        if (reported == 0 || published - reported >= PROGRESS_INTERVAL_ROWS) {
+            reported = published;
+            progress.accept("published %,d rows".formatted(published));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.tailrace.engine.recovery;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.engine.source.Lsn;
+import io.tailrace.engine.source.PreflightResult;
+import io.tailrace.engine.source.WalPosition;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a recovery, from which the new position, the audit record and the operator's report are built.
+ *
+ * @param gapTo the LSN at which the new slot starts
+ * @param epochBefore the raw topics' epoch before the recovery
+ */
+record RecoveryResult(
+        RecoveryRequest request,
+        String slot,
+        PreflightResult preflight,
+        long gapTo,
+        int epochBefore,
+        RecoveryReport.@Nullable ComparisonSummary compared,
+        MissingRowPublisher.PublishedCounts published) {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * The epoch of new records, which must sort after all records of a deleted topic. It also rises if the position was
+     * lost.
+     */
+    int epoch() {
+        return preflight.topicsMayBeRecreated() ? epochBefore + 1 : epochBefore;
+    }
+
+    RecoveryResult withPublished(MissingRowPublisher.PublishedCounts counts) {
+        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, counts);
+    }
+
+    private boolean keepsSlot() {
+        return request.mode() == RecoveryRequest.RecoveryMode.ACCEPT_GAP && preflight.isResumable();
+    }
+
+    /** The position at which the engine resumes. */
+    WalPosition position() {
+        if (keepsSlot()) {
+            return preflight.resumePosition().orElseThrow();
+        }
+        return WalPosition.initial(
+                        preflight.facts().systemId(), preflight.facts().timeline(), slot(), gapTo)
+                .withEpoch(epoch())
+                .withResourceIds(preflight.resourceIds());
+    }
+
+    /** Builds the record for the operations topic. Its key is unique, so compaction never removes it. */
+    ProducerRecord<byte[], byte[]> auditRecord(String topic, Instant now) {
+        ObjectNode json = JSON.createObjectNode();
+        json.put("act", "engine recover --" + request.mode().text());
+        json.put("slot", slot());
+        json.put("fromLsn", preflight.gapFrom());
+        json.put("toLsn", Lsn.format(gapTo));
+        json.put("at", now.toString());
+        json.put("by", request.operator());
+        json.put("note", request.note());
+        preflight.refusals().forEach(json.withArray("reasons")::add);
+        json.put("publishedEvents", published.events());
+        json.put("publishedCommands", published.commands());
+        json.put("publishedActs", published.actions());
+        json.put("epoch", epoch());
+        String key = "engine-recover/%s/%s".formatted(slot(), UUID.randomUUID());
+        return new ProducerRecord<>(
+                topic, 0, key.getBytes(StandardCharsets.UTF_8), json.toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    RecoveryReport report() {
+        return new RecoveryReport(
+                request,
+                slot(),
+                preflight.refusals(),
+                preflight.gapFrom(),
+                Lsn.format(gapTo),
+                Optional.ofNullable(compared),
+                published.events(),
+                published.commands(),
+                published.actions(),
+                epochBefore,
+                epoch(),
+                request.dryRun() ? Optional.empty() : Optional.of(position().toJson()),
+                notes());
+    }
+
+    private List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        RecoveryReport.ComparisonSummary comparison = compared;
+        if (comparison != null) {
+            addDeletedRowNotes(comparison, notes);
+            if (comparison.events().older() > 0) {
+                notes.add(
+                        ("%,d events have no record, but are older than the raw topic's retained records. They were probably "
+                                        + "published and have expired, so they are skipped. To publish them, set an earlier time with --since")
+                                .formatted(comparison.events().older()));
+            }
+            if (comparison.commands().inProgress() > 0) {
+                notes.add(
+                        ("%,d pending commands have no raw record, but have already reached an executor. They wait in the retry "
+                                        + "topic and are not published again")
+                                .formatted(comparison.commands().inProgress()));
+            }
+        }
+        if (keepsSlot()) {
+            notes.add("the slot is kept: only rows that the publication skipped are left out");
+        } else if (request.mode() == RecoveryRequest.RecoveryMode.ACCEPT_GAP) {
+            notes.add(
+                    ("actions on commands (cancel, reschedule, run now, requeue) committed between %s and %s did not reach the"
+                                    + " router. The rows are correct, but repeat the action for each command that was requeued or moved to an "
+                                    + "earlier time")
+                            .formatted(preflight.gapFrom(), Lsn.format(gapTo)));
+        }
+        if (epoch() != epochBefore) {
+            notes.add("a raw topic was recreated, or may have been: the epoch is now %d (previously %d)"
+                    .formatted(epoch(), epochBefore));
+        }
+        return List.copyOf(notes);
+    }
+
+    /** Warns that rows deleted before they were captured can be neither published nor counted. */
+    private void addDeletedRowNotes(RecoveryReport.ComparisonSummary comparison, List<String> notes) {
+        Optional<Instant> capturedUpTo = preflight
+                .lastPosition()
+                .map(last -> Instant.ofEpochMilli(last.history().readUpToMs()));
+        Optional<Instant> oldest = comparison.events().oldest();
+        if (capturedUpTo.isPresent()
+                && oldest.filter(first -> first.isAfter(capturedUpTo.get())).isPresent()) {
+            notes.add(
+                    ("the oldest event in the table was written at %s, and the last position dates from %s. Any rows written "
+                                    + "in between have been deleted and cannot be published")
+                            .formatted(oldest.get(), capturedUpTo.get()));
+        }
+        if (capturedUpTo.isEmpty() || oldest.isEmpty()) {
+            notes.add("any rows that were already deleted from the tables cannot be published");
+        }
+    }
+}

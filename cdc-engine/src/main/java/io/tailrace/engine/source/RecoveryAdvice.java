@@ -1,0 +1,45 @@
+package io.tailrace.engine.source;
+
+/**
+ * Builds the advice at the end of a refusal message: the LSN range of the gap, the possible losses and the recovery
+ * commands.
+ */
+final class RecoveryAdvice {
+
+    private static final String CHOICES = "\n  Choose one, with --source if there are several:"
+            + "\n    tailrace engine recover --from-table --dry-run   counts the rows missing from the raw topics; changes nothing"
+            + "\n    tailrace engine recover --from-table             publishes each missing row once and resets the position"
+            + "\n    tailrace engine recover --accept-gap --note WHY  publishes nothing, records the gap and resets the position";
+
+    /** Follows an SQL statement that repairs a publication which may have skipped rows. */
+    static final String AFTER_REPAIR =
+            "\n  Then count the skipped rows: tailrace engine recover --from-table --dry-run,"
+                    + " and publish them: tailrace engine recover --from-table";
+
+    private RecoveryAdvice() {}
+
+    /** Advice for a gap between two LSNs of this database. */
+    static String forGap(long from, long to) {
+        return forGapSince(Lsn.format(from), to);
+    }
+
+    /** Advice for a gap that starts on another cluster or timeline. */
+    static String forGapSince(String from, long to) {
+        return describeGap(from, to) + CHOICES;
+    }
+
+    /** Advice for a gap that can be closed only after the publication is repaired. */
+    static String forGapAfterRepair(long from, long to) {
+        return AFTER_REPAIR + describeGap(Lsn.format(from), to);
+    }
+
+    static String alternative(String action) {
+        return "\n    or " + action;
+    }
+
+    private static String describeGap(String from, long to) {
+        return "\n  Gap: from %s to %s. Possibly lost: rows committed in it that are not in the raw topics, and all actions on"
+                        .formatted(from, Lsn.format(to))
+                + "\n  commands (cancel, reschedule, run now, requeue) that were committed in it, which existed only in the WAL";
+    }
+}

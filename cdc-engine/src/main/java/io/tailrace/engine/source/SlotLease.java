@@ -1,0 +1,176 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.postgres.Sql;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The exclusive right to stream from a replication slot, held as a session advisory lock in the source database. An
+ * engine without the lease must use neither the slot nor the transactional id, because {@code initTransactions()} would
+ * fence the holder.
+ *
+ * <p>The server ends the session, and with it the lock, after {@link #IDLE_TIMEOUT} without activity. The holder pings
+ * every {@link #PING_INTERVAL}. A paused or disconnected holder therefore loses the lease even if its TCP connection
+ * looks alive, and notices at its next ping. Until then it is harmless, because its successor has fenced its producer
+ * and terminated its stream.
+ *
+ * <p>Thread-safe.
+ */
+public final class SlotLease implements AutoCloseable {
+
+    /** The lease expires after this time without a ping. A shorter lease would be lost in JVM pauses. */
+    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+
+    /** Several pings fit into the timeout, so one slow response does not lose the lease. */
+    static final Duration PING_INTERVAL = Duration.ofSeconds(3);
+
+    private static final Logger LOG = LoggerFactory.getLogger(SlotLease.class);
+
+    private final Connection connection;
+    private final ScheduledExecutorService pinger;
+    private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
+
+    private SlotLease(Connection connection, String slot) {
+        this.connection = connection;
+        this.pinger = Daemons.timer("tailrace-lease-" + slot, 1);
+        long millis = PING_INTERVAL.toMillis();
+        var unused = pinger.scheduleWithFixedDelay(this::ping, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Polls for the lease over one reused session. It does not block on the lock, because a waiting statement holds
+     * back vacuum. Not thread-safe.
+     */
+    public static final class Candidate implements AutoCloseable {
+
+        private final SourceConnections connections;
+        private final String slot;
+        private @Nullable Connection pollingSession;
+
+        public Candidate(SourceConnections connections, String slot) {
+            this.connections = Objects.requireNonNull(connections);
+            this.slot = Objects.requireNonNull(slot);
+        }
+
+        /**
+         * Acquires the lease if it is free.
+         *
+         * @return empty if another session holds the lease
+         */
+        public Optional<SlotLease> tryAcquire() throws SQLException {
+            Connection session = pollingSession;
+            if (session != null) {
+                try {
+                    return tryAcquire(session);
+                } catch (SQLException ended) {
+                    // The session may have timed out while this process was paused, so try a new one.
+                    LOG.debug("The session that polls for the lease has ended; reconnecting: slot={}", slot, ended);
+                    close();
+                }
+            }
+            session = connections.openSql("tailrace-lease-" + slot);
+            pollingSession = session;
+            try {
+                // Set before locking, so that the lock is never held without a timeout.
+                Sql.run(
+                        session,
+                        "SET idle_session_timeout = " + IDLE_TIMEOUT.toMillis() + "; SET statement_timeout = 10000");
+                return tryAcquire(session);
+            } catch (SQLException e) {
+                close();
+                throw e;
+            }
+        }
+
+        @Override
+        public void close() {
+            SourceConnections.closeQuietly(pollingSession);
+            pollingSession = null;
+        }
+
+        private Optional<SlotLease> tryAcquire(Connection session) throws SQLException {
+            if (!Sql.isTrue(session, "SELECT pg_try_advisory_lock(?)", lockKey(slot))) {
+                return Optional.empty();
+            }
+            // The lease now owns the session, and closes it only after everything else has stopped.
+            pollingSession = null;
+            connections.exemptFromAbort(session);
+            return Optional.of(new SlotLease(session, slot));
+        }
+    }
+
+    /** Describes the session that holds a slot's lease; empty if there is none or this role may not see it. */
+    public static Optional<String> describeHolder(SourceConnections connections, String slot) throws SQLException {
+        String query = """
+                SELECT format('PostgreSQL backend %s, a client at %s, connected since %s',
+                           a.pid, coalesce(host(a.client_addr) || ':' || a.client_port, 'a local socket'), a.backend_start)
+                  FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid
+                 WHERE l.locktype = 'advisory' AND l.granted AND l.objsubid = 1
+                   AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
+                   AND l.classid::bigint << 32 | l.objid::bigint = ?
+                """;
+        try (Connection connection = connections.openSql("tailrace-lease-" + slot)) {
+            return Sql.first(connection, query, row -> row.getString(1), lockKey(slot));
+        }
+    }
+
+    /** Completes with the cause when the lease is lost. Does not complete on {@link #close}. */
+    public CompletionStage<Throwable> lost() {
+        return lost;
+    }
+
+    /**
+     * Verifies that the lease is still held. Call it just before an action that would disturb another holder.
+     *
+     * @throws SQLException if the lease is lost or the database does not respond
+     */
+    public void verifyHeld() throws SQLException {
+
+        // The lock is held as long as the session is alive.
+        Sql.run(connection, "SELECT 1");
+    }
+
+    /** Releases the lease. If the database is unreachable, the lease expires instead. */
+    @Override
+    public void close() {
+        pinger.shutdownNow();
+        SourceConnections.closeQuietly(connection);
+    }
+
+    /** The advisory lock key, which all engines of a slot share. Advisory locks, like slots, belong to one database. */
+    static long lockKey(String slot) {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256")
+                    .digest(("tailrace engine lease " + slot).getBytes(StandardCharsets.UTF_8));
+            return ByteBuffer.wrap(hash).getLong();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("SHA-256 is not available", e);
+        }
+    }
+
+    private void ping() {
+        try {
+            verifyHeld();
+        } catch (SQLException e) {
+            if (!pinger.isShutdown()) {
+                lost.complete(e);
+            }
+            pinger.shutdown();
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Publication;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the replication slot's statistics and the publication's version. It has its own thread and connection, because
+ * WAL accumulates exactly when the engine cannot stream. After a failed poll the statistics are unknown, and the next
+ * poll reconnects. Read-only and thread-safe.
+ */
+public final class SlotMonitor implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SlotMonitor.class);
+
+    private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
+
+    // to_jsonb reads a column that older PostgreSQL versions lack. A standby has no current LSN.
+    private static final String QUERY = """
+            SELECT (server.lsn - '0/0')::bigint AS end_lsn,
+                   coalesce(pg_wal_lsn_diff(server.lsn, s.restart_lsn), 0)::bigint AS retained,
+                   coalesce(pg_wal_lsn_diff(server.lsn, s.confirmed_flush_lsn), 0)::bigint AS unconfirmed,
+                   s.safe_wal_size,
+                   coalesce(s.wal_status, 'lost') AS wal_status,
+                   s.active,
+                   coalesce(a.wait_event_type IN ('Client', 'Activity'), false) AS waits,
+                   to_jsonb(s) ->> 'failover' AS failover,
+                   (extract(epoch FROM clock_timestamp()) * 1000)::bigint AS server_millis
+              FROM pg_replication_slots s LEFT JOIN pg_stat_activity a ON a.pid = s.active_pid,
+                   (SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
+                                ELSE pg_current_wal_lsn() END AS lsn) server
+             WHERE s.slot_name = ?
+            """;
+
+    private final SourceConnections connections;
+    private final String slot;
+    private final Clock clock;
+    private final PreflightCheck preflight;
+    private final ScheduledExecutorService scheduler;
+
+    private volatile Optional<SlotStats> stats = Optional.empty();
+    private volatile Consumer<String> publicationListener = version -> {};
+
+    // Used only by the polling thread, and by close().
+    private volatile @Nullable Connection connection;
+    private String lastWalStatus = "reserved";
+
+    private boolean failoverMissing;
+
+    public SlotMonitor(SourceConnections connections, PreflightCheck preflight, Clock clock) {
+        this.connections = connections;
+        this.preflight = preflight;
+        this.slot = preflight.slotName();
+        this.clock = clock;
+        this.scheduler = Daemons.timer("tailrace-watch-" + slot, 1);
+    }
+
+    /** The result of the last poll; empty if there is no slot, the server does not respond, or this monitor is closed. */
+    public Optional<SlotStats> stats() {
+        return scheduler.isShutdown() ? Optional.empty() : stats;
+    }
+
+    /** Sets the action to run when the publication's version differs from the given one. Replaces the previous action. */
+    public void onPublicationChange(String version, Runnable action) {
+        publicationListener = current -> {
+            if (!current.equals(version)) {
+                action.run();
+            }
+        };
+    }
+
+    /** Starts polling immediately. */
+    public void start(Duration interval) {
+        Duration delay = interval.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : interval;
+        var unused = scheduler.scheduleWithFixedDelay(this::poll, 0, delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Stops polling. Closing the connection ends a poll in progress. */
+    @Override
+    public void close() {
+        scheduler.shutdownNow();
+        closeConnection();
+    }
+
+    private void poll() {
+        Optional<SlotStats> current = Optional.empty();
+        try {
+            current = query();
+        } catch (SQLException e) {
+            LOG.debug("Failed to query the slot; retrying at the next poll: slot={}", slot, e);
+            closeConnection();
+        } catch (RuntimeException bug) {
+            // An uncaught exception would silently cancel the scheduled task.
+            LOG.warn("Unexpected error while monitoring the slot; retrying at the next poll: slot={}", slot, bug);
+            closeConnection();
+        }
+        current.ifPresent(this::logChanges);
+        stats = current;
+    }
+
+    private Optional<SlotStats> query() throws SQLException {
+        Connection session = connection;
+        if (session == null) {
+            session = connections.openSql("tailrace-watch-" + slot);
+            connection = session;
+        }
+        publicationListener.accept(
+                preflight.publicationVersion(Publication.read(session, preflight.publicationName())));
+        Instant queryStart = clock.instant();
+        return Sql.first(session, QUERY, row -> read(row, queryStart), slot);
+    }
+
+    private SlotStats read(ResultSet row, Instant queryStart) throws SQLException {
+        // Assumes that the server read its clock halfway through the round trip.
+        Duration roundTrip = Duration.between(queryStart, clock.instant());
+        Instant localTime = queryStart.plus(roundTrip.dividedBy(2));
+        return new SlotStats(
+                row.getLong("end_lsn"),
+                row.getLong("retained"),
+                row.getLong("unconfirmed"),
+                Optional.ofNullable(Sql.nullableLong(row, "safe_wal_size")),
+                row.getString("wal_status"),
+                row.getBoolean("active"),
+                row.getBoolean("waits"),
+                Optional.ofNullable(row.getString("failover")).map(Boolean::valueOf),
+                Duration.between(localTime, Instant.ofEpochMilli(row.getLong("server_millis"))));
+    }
+
+    private void logChanges(SlotStats current) {
+        if (!current.walStatus().equals(lastWalStatus)) {
+            lastWalStatus = current.walStatus();
+            switch (lastWalStatus) {
+                case "unreserved" ->
+                    LOG.error(
+                            "At its next checkpoint the server will remove WAL that slot {} has not read: retainedBytes={}. Raise "
+                                    + "max_slot_wal_keep_size now, or fix the cause of the engine's lag: see /health/ready",
+                            slot,
+                            current.retainedBytes());
+                case "lost" ->
+                    LOG.error(
+                            "Slot {} is lost: the server has removed unread WAL. Run tailrace engine check for the steps to recover",
+                            slot);
+                default -> LOG.info("Slot {} is {}: retainedBytes={}", slot, lastWalStatus, current.retainedBytes());
+            }
+        }
+        boolean missing = current.failover().filter(failover -> !failover).isPresent();
+        if (missing && !failoverMissing) {
+            LOG.warn(
+                    "Slot {} is not a failover slot: promoting a standby loses it and requires a recovery. If there is a "
+                            + "standby, stop the engine and run over a replication connection: ALTER_REPLICATION_SLOT {} ( FAILOVER "
+                            + "true )",
+                    slot,
+                    slot);
+        }
+        failoverMissing = missing;
+    }
+
+    private void closeConnection() {
+        SourceConnections.closeQuietly(connection);
+        connection = null;
+    }
+}

@@ -1,0 +1,296 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.source.SourceState.Owner;
+import io.tailrace.engine.source.SourceState.Slot;
+import io.tailrace.engine.source.SourceState.TimelineSwitch;
+import io.tailrace.engine.source.SourceState.TransactionStatus;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Publication;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the engine's SQL on the source database: reads its state, frees the slot, stores refusals and writes heartbeats.
+ * Thread-safe; each call opens its own autocommit connection.
+ */
+public final class SourceDatabase {
+
+    /** Prefix of heartbeat messages, which prove that the stream works end to end. */
+    public static final String HEARTBEAT_PREFIX = "tailrace.heartbeat";
+
+    private static final Logger LOG = LoggerFactory.getLogger(SourceDatabase.class);
+
+    private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+    private static final String UNDEFINED_COLUMN = "42703";
+
+    private static final String ID_IN_THE_FUTURE = "22023";
+
+    private static final Duration TERMINATE_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final String SERVER_QUERY = """
+            SELECT pg_is_in_recovery() AS in_recovery,
+                   CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn() END::text AS flush_lsn,
+                   current_setting('wal_level') AS wal_level,
+                   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_sender_timeout') AS timeout_ms
+            """;
+
+    private final SourceConnections connections;
+    private final PreflightCheck preflight;
+    private final String applicationName;
+
+    public SourceDatabase(SourceConnections connections, PreflightCheck preflight) {
+        this.connections = connections;
+        this.preflight = preflight;
+        this.applicationName = "tailrace-engine-" + preflight.slotName();
+    }
+
+    /** Returns the preflight problems that can be found without the position. */
+    public List<PreflightCheck.Problem> problems() throws SQLException {
+        return preflight.problems(readState());
+    }
+
+    /** Reads the state that the preflight check needs. Takes no lock and needs no additional privileges. */
+    public SourceState readState() throws SQLException {
+        return readState(Optional.empty());
+    }
+
+    /** Like {@link #readState()}, and also reads the status of the position's transaction. */
+    public SourceState readState(Optional<WalPosition> last) throws SQLException {
+        try (Connection replication = connections.openReplication(applicationName);
+                Connection connection = connections.openSql(applicationName)) {
+            ServerIdentity identity = identify(replication);
+            Optional<Owner> owner = readOwner(connection);
+            return Sql.one(
+                    connection,
+                    SERVER_QUERY,
+                    server -> new SourceState(
+                            identity.systemId(),
+                            identity.timeline(),
+                            readTimelineHistory(replication, identity.timeline()),
+                            Lsn.parse(server.getString("flush_lsn")),
+                            server.getBoolean("in_recovery"),
+                            server.getString("wal_level"),
+                            server.getLong("timeout_ms"),
+                            readSlot(connection),
+                            Publication.read(connection, preflight.publicationName()),
+                            owner,
+                            owner.isPresent() ? rowsExist(connection) : Optional.empty(),
+                            readTransactionStatus(
+                                    connection, last.map(WalPosition::txId).orElse(WalPosition.NO_TRANSACTION))));
+        }
+    }
+
+    /**
+     * Terminates the backend that still streams from the slot, for an engine that was disconnected or lost its lease
+     * while paused. Only the lease holder may call this.
+     *
+     * @return whether the slot is free now
+     */
+    public boolean freeSlot() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            Optional<Integer> activePid = readSlot(connection).flatMap(Slot::activePid);
+            if (activePid.isEmpty()) {
+                return true;
+            }
+            LOG.warn(
+                    "Slot is still in use by a previous engine; terminating its backend: slot={} pid={}",
+                    preflight.slotName(),
+                    activePid.get());
+            try {
+                Sql.run(connection, "SELECT pg_terminate_backend(?, ?)", activePid.get(), TERMINATE_TIMEOUT.toMillis());
+            } catch (SQLException e) {
+                if (!INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+                    throw e;
+                }
+                LOG.warn(
+                        "Cannot terminate the backend that holds slot {}, because it belongs to another user: {}. If its client "
+                                + "is gone, the server ends it after wal_sender_timeout. To end it now, run as an administrator: SELECT "
+                                + "pg_terminate_backend({})",
+                        preflight.slotName(),
+                        e.getMessage(),
+                        activePid.get());
+            }
+            return readSlot(connection).flatMap(Slot::activePid).isEmpty();
+        }
+    }
+
+    /**
+     * Records that a position exists, so that a missing one counts as lost from now on. A crash between the first
+     * position and this call is harmless, because the next start finds the position.
+     */
+    public void markStarted() throws SQLException {
+        update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
+    }
+
+    /** Tells {@code emit} the size of the largest record that the raw topics accept. */
+    public void storeRecordLimit(int bytes) throws SQLException {
+        updateIfMigrated("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
+    }
+
+    /**
+     * Stores a refusal in the database, so that it applies only to this copy. An earlier refusal is kept. Release 0.1.0
+     * ignores it.
+     */
+    public void storeRefusal(String reason) throws SQLException {
+        updateIfMigrated("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, preflight.slotName());
+    }
+
+    /** Clears the stored refusal. Call it after the new position is committed. */
+    public void clearRefusal() throws SQLException {
+        updateIfMigrated("refusal = NULL WHERE refusal IS NOT NULL");
+    }
+
+    /** A restored backup may have the schema of release 0.1.0. */
+    private void updateIfMigrated(String assignment, Object... values) throws SQLException {
+        try {
+            update(assignment, values);
+        } catch (SQLException e) {
+            if (!UNDEFINED_COLUMN.equals(e.getSQLState())) {
+                throw e;
+            }
+            LOG.warn(
+                    "The schema is too old to store refusals and the record limit. Run tailrace db migrate: slot={}",
+                    preflight.slotName());
+        }
+    }
+
+    private void update(String assignment, Object... values) throws SQLException {
+        String update = "UPDATE %s SET %s".formatted(preflight.tables().qualified(TableNames.SOURCE), assignment);
+        try (Connection connection = connections.openSql(applicationName)) {
+            // A commit would wait for an unavailable synchronous standby, even after the client has disconnected.
+            Sql.run(connection, "SET synchronous_commit = local");
+            Sql.run(connection, update, values);
+        }
+    }
+
+    /**
+     * Returns the statement that writes a heartbeat with the slot name and the oldest open transaction. The message is
+     * transactional, so its commit advances the slot. The commit does not wait for standbys: an unavailable one would
+     * block the WAL reader and leave waiting backends behind.
+     */
+    public String heartbeatQuery() {
+        return ("SELECT pg_logical_emit_message(true, '%s', '%s ' || pg_snapshot_xmin(pg_current_snapshot())::text),"
+                        + " set_config('synchronous_commit', 'local', true)")
+                .formatted(HEARTBEAT_PREFIX, preflight.slotName());
+    }
+
+    public void writeHeartbeat() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            Sql.run(connection, heartbeatQuery());
+        }
+    }
+
+    record ServerIdentity(String systemId, int timeline) {}
+
+    static ServerIdentity identify(Connection replication) throws SQLException {
+        return Sql.one(
+                replication,
+                "IDENTIFY_SYSTEM",
+                row -> new ServerIdentity(row.getString("systemid"), row.getInt("timeline")));
+    }
+
+    private static List<TimelineSwitch> readTimelineHistory(Connection replication, int timeline) throws SQLException {
+        if (timeline <= 1) {
+            return List.of(); // Timeline 1 has no history file.
+        }
+        byte[] file = Sql.one(replication, "TIMELINE_HISTORY " + timeline, row -> row.getBytes("content"));
+        return new String(file, StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.strip().split("\\s+", 3))
+                .filter(fields -> fields.length >= 2 && !fields[0].startsWith("#"))
+                .map(fields -> new TimelineSwitch(Integer.parseInt(fields[0]), Lsn.parse(fields[1])))
+                .toList();
+    }
+
+    private Optional<Slot> readSlot(Connection connection) throws SQLException {
+        // to_jsonb: the column came with PostgreSQL 17.
+        String query = """
+                SELECT slot_type, coalesce(plugin, '') AS plugin, coalesce(database, '') AS database,
+                       coalesce(confirmed_flush_lsn::text, '0/0') AS confirmed, active_pid,
+                       coalesce(wal_status, 'lost') AS wal_status,
+                       coalesce(to_jsonb(s) ->> 'invalidation_reason', '') AS invalidation
+                  FROM pg_replication_slots s
+                 WHERE slot_name = ?
+                """;
+        return Sql.first(
+                connection,
+                query,
+                row -> new Slot(
+                        row.getString("slot_type"),
+                        row.getString("plugin"),
+                        row.getString("database"),
+                        Lsn.parse(row.getString("confirmed")),
+                        Optional.ofNullable(row.getObject("active_pid", Integer.class)),
+                        row.getString("wal_status"),
+                        row.getString("invalidation")),
+                preflight.slotName());
+    }
+
+    private static TransactionStatus readTransactionStatus(Connection connection, long txId) throws SQLException {
+        if (txId == WalPosition.NO_TRANSACTION) {
+            return TransactionStatus.COMMITTED;
+        }
+        // Widens the 32 bits to the nearest full id. A slot keeps the server within 2^31 transactions of its position.
+        String query = """
+                SELECT pg_xact_status(greatest(latest + (? - latest)::bit(32)::int, 0)::text::xid8)
+                  FROM (SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint AS latest) server
+                """;
+        try {
+            return switch (Sql.one(connection, query, row -> String.valueOf(row.getString(1)), txId)) {
+                case "aborted" -> TransactionStatus.ABORTED;
+                case "in progress" -> TransactionStatus.IN_PROGRESS;
+                default -> TransactionStatus.COMMITTED;
+            };
+        } catch (SQLException e) {
+            if (ID_IN_THE_FUTURE.equals(e.getSQLState())) {
+                return TransactionStatus.ABORTED;
+            }
+            throw e;
+        }
+    }
+
+    private Optional<Owner> readOwner(Connection connection) throws SQLException {
+        String table = preflight.tables().qualified(TableNames.SOURCE);
+        if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)) {
+            return Optional.empty();
+        }
+        // to_jsonb: the schema of release 0.1.0 lacks the column.
+        String query = """
+                SELECT namespace, slot, publication, slot_created_lsn::text AS created, started_at IS NOT NULL AS started,
+                       coalesce(to_jsonb(s) ->> 'refusal', '') AS refusal
+                  FROM %s s
+                """.formatted(table);
+        return Sql.first(
+                connection,
+                query,
+                row -> new Owner(
+                        row.getString("namespace"),
+                        row.getString("slot"),
+                        row.getString("publication"),
+                        Optional.ofNullable(row.getString("created")).map(Lsn::parse),
+                        row.getBoolean("started"),
+                        row.getString("refusal")));
+    }
+
+    /** Only improves a message, so a missing SELECT privilege is tolerated. */
+    private Optional<Boolean> rowsExist(Connection connection) {
+        String query = "SELECT EXISTS (SELECT 1 FROM %s) OR EXISTS (SELECT 1 FROM %s)"
+                .formatted(
+                        preflight.tables().qualified(preflight.tables().outbox()),
+                        preflight.tables().qualified(preflight.tables().internalCommand()));
+        try {
+            return Optional.of(Sql.isTrue(connection, query));
+        } catch (SQLException e) {
+            LOG.debug("Cannot check whether the tables contain rows", e);
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,279 @@
+package io.tailrace.engine.source;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+/**
+ * The point in the WAL up to which a source's rows have been published to Kafka. It is committed in the same Kafka
+ * transaction as the rows, so the two always agree.
+ *
+ * <p>Everything up to {@code commitLsn} is published. So are the rows of the next transaction, {@code txId}, up to and
+ * including {@code lsn} and {@code index}. Only commit LSNs increase across transactions; {@code lsn} is meaningful
+ * only within its transaction.
+ *
+ * @param systemId the cluster's id from {@code IDENTIFY_SYSTEM}
+ * @param timeline the timeline of the LSNs
+ * @param epoch the raw topics' epoch, written to {@code tailrace-seq}
+ * @param commitLsn end of the last commit before the current transaction
+ * @param txId 32-bit id of the current transaction; {@value #NO_TRANSACTION} if none has started since that commit
+ * @param lsn LSN of that transaction's last published row or message
+ * @param index zero-based index of that row among those with the same LSN, as in a COPY or multi-row INSERT
+ * @param rowsLsn the commit after which only heartbeats were read; {@value #UNKNOWN_LSN} if the commit of the last rows
+ *     has not been read or recorded
+ * @param history details needed after a gap or a failover
+ * @param resourceIds the publication and topics for which this position is valid
+ */
+public record WalPosition(
+        String systemId,
+        int timeline,
+        String slot,
+        int epoch,
+        long commitLsn,
+        long txId,
+        long lsn,
+        int index,
+        long rowsLsn,
+        ReadHistory history,
+        ResourceIds resourceIds) {
+
+    public static final long NO_TRANSACTION = 0;
+
+    public static final long UNKNOWN_LSN = 0;
+
+    public static final int FIRST_EPOCH = 1;
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * The ids of the publication and raw topics for which a position is valid. They reveal an object that was recreated
+     * under the same name. A value is empty if it was not recorded.
+     *
+     * @param publication a publication cannot decode WAL written before its creation
+     * @param publicationVersion changes whenever the publication or its table list is altered
+     * @param refusal why the publication may have skipped rows. Only a recovery clears it; release 0.1.0 ignores it.
+     */
+    public record ResourceIds(
+            String publication, String rawEvents, String rawCommands, String publicationVersion, String refusal) {
+
+        /** For positions that were written without ids. */
+        public static final ResourceIds UNKNOWN = new ResourceIds("", "", "");
+
+        /** Creates ids with no refusal that match any version of the publication. */
+        public ResourceIds(String publication, String rawEvents, String rawCommands) {
+            this(publication, rawEvents, rawCommands, "", "");
+        }
+
+        public ResourceIds withRefusal(String reason) {
+            return new ResourceIds(publication, rawEvents, rawCommands, publicationVersion, reason);
+        }
+    }
+
+    /** Identifies a row or message within its transaction. */
+    public record RowLocation(long txId, long lsn, int index) {
+
+        public static final RowLocation NONE = new RowLocation(NO_TRANSACTION, 0, 0);
+
+        /** Whether the other is this row, or an earlier one of the same transaction. */
+        public boolean covers(RowLocation other) {
+            int order = Lsn.compare(other.lsn, lsn);
+            return other.txId == txId && (order < 0 || (order == 0 && other.index <= index));
+        }
+    }
+
+    /**
+     * Details of the WAL already read, needed by a recovery or after a failover. Times are milliseconds since 1970 by
+     * the database's clock, and 0 if unknown.
+     *
+     * @param readUpToMs commit time of the last transaction that was read
+     * @param openSinceMs no unread transaction wrote before this time
+     * @param beforeFailover the last row published on an earlier timeline. If its transaction was prepared and the
+     *     failover lost the commit, it can commit again after other transactions.
+     */
+    public record ReadHistory(long readUpToMs, long openSinceMs, RowLocation beforeFailover) {}
+
+    /** Creates a position without history or resource ids. */
+    public WalPosition(
+            String systemId, int timeline, String slot, int epoch, long commitLsn, long txId, long lsn, int index) {
+        this(
+                systemId,
+                timeline,
+                slot,
+                epoch,
+                commitLsn,
+                txId,
+                lsn,
+                index,
+                UNKNOWN_LSN,
+                new ReadHistory(0, 0, RowLocation.NONE),
+                ResourceIds.UNKNOWN);
+    }
+
+    /** Returns the position at the start of a slot that has not been read yet. */
+    public static WalPosition initial(String systemId, int timeline, String slot, long commitLsn) {
+        return new WalPosition(systemId, timeline, slot, FIRST_EPOCH, commitLsn, NO_TRANSACTION, 0, 0);
+    }
+
+    /** Returns a copy at the end of the given commit. */
+    public WalPosition atCommit(long laterCommitLsn) {
+        return at(laterCommitLsn, NO_TRANSACTION, 0, 0, rowsUpTo(laterCommitLsn));
+    }
+
+    /** Returns a copy at a row, or at a message other than a heartbeat. */
+    public WalPosition atRow(long previousCommitLsn, long rowTxId, long rowLsn, int rowIndex) {
+        return at(previousCommitLsn, rowTxId, rowLsn, rowIndex, UNKNOWN_LSN);
+    }
+
+    /** Returns a copy at a heartbeat. All rows read so far were committed before it. */
+    public WalPosition atHeartbeat(long previousCommitLsn, long heartbeatTxId, long heartbeatLsn, int heartbeatIndex) {
+        return at(previousCommitLsn, heartbeatTxId, heartbeatLsn, heartbeatIndex, rowsUpTo(previousCommitLsn));
+    }
+
+    private long rowsUpTo(long commit) {
+        return rowsLsn == UNKNOWN_LSN ? commit : rowsLsn;
+    }
+
+    private WalPosition at(long commit, long atTxId, long atLsn, int atIndex, long rows) {
+        return new WalPosition(
+                systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, history, resourceIds);
+    }
+
+    /** Returns a copy on the given timeline, as after the promotion of a standby. */
+    public WalPosition onTimeline(int newTimeline) {
+        ReadHistory next = newTimeline != timeline && isInRowTransaction()
+                ? new ReadHistory(history.readUpToMs, history.openSinceMs, row())
+                : history;
+        return new WalPosition(
+                systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, next, resourceIds);
+    }
+
+    /** Whether the position is inside a transaction with rows whose commit has not been read yet. */
+    boolean isInRowTransaction() {
+        return txId != NO_TRANSACTION && rowsLsn == UNKNOWN_LSN;
+    }
+
+    /** The last row or message that was read. */
+    public RowLocation row() {
+        return new RowLocation(txId, lsn, index);
+    }
+
+    public WalPosition withResourceIds(ResourceIds ids) {
+        return new WalPosition(systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, history, ids);
+    }
+
+    /** Returns a copy with the commit time of the last transaction that was read. */
+    public WalPosition withReadUpTo(long commitMs) {
+        return withHistory(new ReadHistory(commitMs, history.openSinceMs, history.beforeFailover));
+    }
+
+    /** Returns a copy which records that every transaction that wrote before this time has been read. */
+    public WalPosition withOpenSince(long timeMs) {
+        return withHistory(new ReadHistory(history.readUpToMs, timeMs, history.beforeFailover));
+    }
+
+    /** Fills in unknown times. A first position and one of release 0.1.0 have none. */
+    public WalPosition withDefaultTimes(long writtenMs) {
+        long read = history.readUpToMs == 0 ? writtenMs : history.readUpToMs;
+        return withReadUpTo(read).withOpenSince(history.openSinceMs == 0 ? read : history.openSinceMs);
+    }
+
+    private WalPosition withHistory(ReadHistory other) {
+        return new WalPosition(
+                systemId, timeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, other, resourceIds);
+    }
+
+    public WalPosition withEpoch(int laterEpoch) {
+        return new WalPosition(
+                systemId, timeline, slot, laterEpoch, commitLsn, txId, lsn, index, rowsLsn, history, resourceIds);
+    }
+
+    /** Serializes the position as JSON, with LSNs in PostgreSQL's text format. */
+    public String toJson() {
+        ObjectNode json = JSON.createObjectNode();
+        json.put("systemId", systemId);
+        json.put("timeline", timeline);
+        json.put("slot", slot);
+        json.put("epoch", epoch);
+        json.put("lsnCommit", Lsn.format(commitLsn));
+        json.put("txId", txId);
+        json.put("lsn", Lsn.format(lsn));
+        json.put("index", index);
+        if (!resourceIds.equals(ResourceIds.UNKNOWN)) {
+            json.put("publicationId", resourceIds.publication());
+            json.put("rawEventsId", resourceIds.rawEvents());
+            json.put("rawCommandsId", resourceIds.rawCommands());
+        }
+        if (!resourceIds.publicationVersion().isEmpty()) {
+            json.put("publicationVersion", resourceIds.publicationVersion());
+        }
+        if (!resourceIds.refusal().isEmpty()) {
+            json.put("refusal", resourceIds.refusal());
+        }
+        if (rowsLsn != UNKNOWN_LSN) {
+            json.put("lsnRows", Lsn.format(rowsLsn));
+        }
+        if (history.readUpToMs != 0) {
+            json.put("readUpToMs", history.readUpToMs);
+        }
+        if (history.openSinceMs != 0) {
+            json.put("openSinceMs", history.openSinceMs);
+        }
+        RowLocation row = history.beforeFailover;
+        if (!row.equals(RowLocation.NONE)) {
+            json.putObject("beforeFailover")
+                    .put("txId", row.txId)
+                    .put("lsn", Lsn.format(row.lsn))
+                    .put("index", row.index);
+        }
+        return json.toString();
+    }
+
+    /**
+     * Parses the output of {@link #toJson()}. Unknown keys from later versions are ignored.
+     *
+     * @throws IllegalArgumentException if the text is not a valid position
+     */
+    public static WalPosition parse(String text) {
+        try {
+            JsonNode json = JSON.readTree(text);
+            return new WalPosition(
+                    required(json, "systemId").asText(),
+                    required(json, "timeline").asInt(),
+                    required(json, "slot").asText(),
+                    required(json, "epoch").asInt(),
+                    Lsn.parse(required(json, "lsnCommit").asText()),
+                    required(json, "txId").asLong(),
+                    Lsn.parse(required(json, "lsn").asText()),
+                    required(json, "index").asInt(),
+                    Lsn.parse(json.path("lsnRows").asText("0/0")),
+                    new ReadHistory(
+                            json.path("readUpToMs").asLong(),
+                            json.path("openSinceMs").asLong(),
+                            row(json.path("beforeFailover"))),
+                    new ResourceIds(
+                            json.path("publicationId").asText(""),
+                            json.path("rawEventsId").asText(""),
+                            json.path("rawCommandsId").asText(""),
+                            json.path("publicationVersion").asText(""),
+                            json.path("refusal").asText("")));
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("'" + text + "' is not a valid position", e);
+        }
+    }
+
+    private static RowLocation row(JsonNode json) {
+        return new RowLocation(
+                json.path("txId").asLong(),
+                Lsn.parse(json.path("lsn").asText("0/0")),
+                json.path("index").asInt());
+    }
+
+    private static JsonNode required(JsonNode json, String key) {
+        JsonNode value = json.get(key);
+        if (value == null || !value.isValueNode() || value.isNull()) {
+            throw new IllegalArgumentException("'" + json + "' is not a valid position: missing field " + key);
+        }
+        return value;
+    }
+}

@@ -1,0 +1,158 @@
+package io.tailrace.engine.wal;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+
+/**
+ * A blocking queue that batches WAL changes between the reader thread and the publisher thread. It is bounded by count
+ * and by bytes, and supports one producer and one consumer.
+ */
+final class ChangeQueue {
+
+    /** The server sends a transaction after its commit, so the rest of one normally follows at once. */
+    private static final long COMMIT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final int maxChanges;
+    private final long maxBytes;
+    private final int batchSize;
+    private final long lingerNanos;
+    private final LongSupplier nanoTime;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition batchReady = lock.newCondition();
+    private final Condition notFull = lock.newCondition();
+    private final ArrayDeque<WalChange> changes = new ArrayDeque<>();
+    private long bytes;
+
+    /** When the oldest change of the next batch was added. */
+    private long firstChangeNanos;
+
+    /** Changes since the first row of the transaction that is being read; 0 between transactions. */
+    private long openTransactionSize;
+
+    private boolean awaitsCommit;
+    private boolean closed;
+
+    /**
+     * Creates an empty queue.
+     *
+     * @param maxBytes 0 for no limit
+     * @param batchSize the maximum number of changes per batch
+     * @param linger how long to wait for a full batch. It counts from the batch's first change, so it includes the
+     *     time spent publishing the previous batch.
+     */
+    ChangeQueue(int maxChanges, long maxBytes, int batchSize, Duration linger) {
+        this(maxChanges, maxBytes, batchSize, linger, System::nanoTime);
+    }
+
+    ChangeQueue(int maxChanges, long maxBytes, int batchSize, Duration linger, LongSupplier nanoTime) {
+        this.maxChanges = maxChanges;
+        this.maxBytes = maxBytes;
+        this.batchSize = batchSize;
+        this.lingerNanos = linger.toNanos();
+        this.nanoTime = nanoTime;
+    }
+
+    /** Adds a change, blocking while the queue is full. */
+    void put(WalChange change) throws InterruptedException {
+        put(change, false);
+    }
+
+    /** Adds a row. Only a full batch separates it from the rest of its transaction, whose commands are sorted together. */
+    void putRow(WalChange change) throws InterruptedException {
+        put(change, true);
+    }
+
+    /** Marks the end of the current transaction. */
+    void endTransaction() {
+        lock.lock();
+        try {
+            openTransactionSize = 0;
+            if (awaitsCommit) {
+                batchReady.signal();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void put(WalChange change, boolean isRow) throws InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            while (isFull() && !closed) {
+                batchReady.signal();
+                notFull.await();
+            }
+            if (closed) {
+                throw new InterruptedException("the change queue is closed");
+            }
+            if (changes.isEmpty()) {
+                firstChangeNanos = nanoTime.getAsLong();
+            }
+            changes.add(change);
+            if (isRow || openTransactionSize > 0) {
+                openTransactionSize++;
+            }
+            bytes += change.bytes();
+            if (changes.size() == batchSize || isFull()) {
+                batchReady.signal();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns a full batch or, after the linger time, the available changes, which may be none. */
+    List<WalChange> take() throws InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            long startNanos = nanoTime.getAsLong();
+            while (changes.size() < batchSize && !isFull()) {
+                long waited = nanoTime.getAsLong() - (changes.isEmpty() ? startNanos : firstChangeNanos);
+                awaitsCommit =
+                        waited >= lingerNanos && openTransactionSize > 0 && openTransactionSize >= changes.size();
+                long remaining = lingerNanos - waited + (awaitsCommit ? COMMIT_WAIT_NANOS : 0);
+                if (remaining <= 0) {
+                    break;
+                }
+                batchReady.awaitNanos(remaining);
+            }
+            int size = Math.min(changes.size(), batchSize);
+            if (size < batchSize && !isFull() && openTransactionSize < size) {
+                size -= (int) openTransactionSize;
+                firstChangeNanos = nanoTime.getAsLong();
+            }
+            List<WalChange> batch = new ArrayList<>(size);
+            for (int i = 0; i < size; i++) {
+                WalChange change = changes.remove();
+                bytes -= change.bytes();
+                batch.add(change);
+            }
+            notFull.signal();
+            return batch;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Wakes a blocked producer and rejects further changes. */
+    void close() {
+        lock.lock();
+        try {
+            closed = true;
+            notFull.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isFull() {
+        return changes.size() >= maxChanges || (maxBytes > 0 && bytes >= maxBytes);
+    }
+}

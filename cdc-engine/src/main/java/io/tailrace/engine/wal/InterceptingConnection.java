@@ -1,0 +1,117 @@
+package io.tailrace.engine.wal;
+
+import io.debezium.connector.postgresql.connection.Lsn;
+import io.debezium.connector.postgresql.connection.ReplicationConnection;
+import io.debezium.connector.postgresql.connection.ReplicationStream;
+import io.debezium.connector.postgresql.connection.WalPositionLocator;
+import io.debezium.connector.postgresql.spi.SlotCreationResult;
+import io.debezium.jdbc.JdbcConnection;
+import io.tailrace.engine.source.StreamStartCheck;
+import io.tailrace.engine.source.WalPosition;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.SessionSettings;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+
+/**
+ * Wraps Debezium's replication connection to verify the slot and install a {@link WalInterceptor} on the stream. It streams
+ * once, from the stored position. The server sends whole transactions that committed after it, and the publisher skips
+ * rows that are already in Kafka.
+ *
+ * <p>Debezium's own search for the resume point never runs. That search streams twice and keeps the LSN of every change
+ * up to the first commit in memory. Its second stream cannot start while the server decodes a large transaction for the
+ * first.
+ */
+record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue, WalPosition from)
+        implements ReplicationConnection {
+
+    @Override
+    public ReplicationStream startStreaming(WalPositionLocator walPosition) {
+        throw new IllegalStateException("streaming requires a start position");
+    }
+
+    @Override
+    public ReplicationStream startStreaming(Lsn offset, WalPositionLocator walPosition)
+            throws SQLException, InterruptedException {
+        // The server formats streamed values with this session's settings.
+        SessionSettings.apply(((JdbcConnection) delegate).connection(), SessionPurpose.ENGINE);
+        // Debezium creates a missing slot in this call and no later, so the slot is verified afterwards.
+        delegate.initConnection();
+        StreamStartCheck.verify(((JdbcConnection) delegate).connection(), from);
+        return new InterceptingStream(
+                delegate.startStreaming(offset, walPosition), new WalInterceptor(queue, from.commitLsn()));
+    }
+
+    /** Always fails, because a new slot would start after rows that the engine has not read. */
+    @Override
+    public Optional<SlotCreationResult> createReplicationSlot() {
+        throw StreamStartCheck.slotDroppedError(from.slot());
+    }
+
+    @Override
+    public void initConnection() throws SQLException, InterruptedException {
+        delegate.initConnection();
+    }
+
+    @Override
+    public boolean isConnected() throws SQLException {
+        return delegate.isConnected();
+    }
+
+    @Override
+    public void reconnect() {
+        throw new IllegalStateException(
+                "reconnecting is not supported: Debezium needs it only for its resume search, which is disabled");
+    }
+
+    @Override
+    public void close() throws Exception {
+        delegate.close();
+    }
+
+    private record InterceptingStream(ReplicationStream delegate, WalInterceptor interceptor)
+            implements ReplicationStream {
+
+        @Override
+        public void read(ReplicationMessageProcessor processor) throws SQLException, InterruptedException {
+            delegate.read(message -> interceptor.intercept(message, delegate.lastReceivedLsn(), processor));
+        }
+
+        @Override
+        public boolean readPending(ReplicationMessageProcessor processor) throws SQLException, InterruptedException {
+            return delegate.readPending(
+                    message -> interceptor.intercept(message, delegate.lastReceivedLsn(), processor));
+        }
+
+        @Override
+        public void flushLsn(Lsn lsn) throws SQLException {
+            delegate.flushLsn(lsn);
+        }
+
+        @Override
+        public Lsn lastReceivedLsn() {
+            return delegate.lastReceivedLsn();
+        }
+
+        @Override
+        public Lsn startLsn() {
+            return delegate.startLsn();
+        }
+
+        @Override
+        public void startKeepAlive(ExecutorService service) {
+            delegate.startKeepAlive(service);
+        }
+
+        @Override
+        public void stopKeepAlive() {
+            delegate.stopKeepAlive();
+        }
+
+        @Override
+        public void close() throws Exception {
+            delegate.close();
+        }
+    }
+}

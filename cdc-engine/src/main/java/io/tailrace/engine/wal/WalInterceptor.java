@@ -1,0 +1,123 @@
+package io.tailrace.engine.wal;
+
+import io.debezium.connector.postgresql.PostgresValueConverter;
+import io.debezium.connector.postgresql.connection.LogicalDecodingMessage;
+import io.debezium.connector.postgresql.connection.Lsn;
+import io.debezium.connector.postgresql.connection.ReplicationMessage;
+import io.debezium.connector.postgresql.connection.ReplicationMessage.Column;
+import io.debezium.connector.postgresql.connection.ReplicationStream.ReplicationMessageProcessor;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Diverts rows and messages from Debezium's WAL decoder into the {@link ChangeQueue}. This bypasses the schema, struct,
+ * metrics and offset that Debezium would build for each row. Transaction boundaries and all other messages still reach
+ * Debezium. Locations are tracked as in Debezium's offsets.
+ *
+ * <p>Debezium's dispatcher is not used for this, because it cannot be subclassed without copying the method that
+ * creates it. Used only by the WAL reader thread.
+ */
+final class WalInterceptor {
+
+    private static final String MESSAGE_PREFIX = "tailrace.";
+
+    /**
+     * Minimum interval between commit markers. Rows carry the previous commit's LSN, so markers matter only while no
+     * rows arrive.
+     */
+    private static final long COMMIT_MARKER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final ChangeQueue queue;
+    private @Nullable ColumnLayout columns;
+    private @Nullable ColumnLayout previousColumns;
+    private long commitLsn;
+    private long lastMarkerNanos = System.nanoTime();
+    private @Nullable Instant commitTime;
+    private long commitMicros;
+
+    /** @param commitLsn end of the commit after which the stream starts */
+    WalInterceptor(ChangeQueue queue, long commitLsn) {
+        this.queue = queue;
+        this.commitLsn = commitLsn;
+    }
+
+    void intercept(ReplicationMessage message, @Nullable Lsn received, ReplicationMessageProcessor debezium)
+            throws SQLException, InterruptedException {
+        long lsn = received == null ? 0 : received.asLong();
+        switch (message.getOperation()) {
+            case INSERT -> queue.putRow(toChange(locationOf(message, lsn), message.getNewTupleList()));
+            case MESSAGE -> {
+                LogicalDecodingMessage logicalMessage = (LogicalDecodingMessage) message;
+                if (logicalMessage.getPrefix().startsWith(MESSAGE_PREFIX)) {
+                    queue.put(WalChange.message(
+                            locationOf(message, lsn), logicalMessage.getPrefix(), logicalMessage.getContent()));
+                }
+            }
+            case COMMIT -> {
+                debezium.process(message);
+                onCommit(lsn);
+            }
+            default -> debezium.process(message);
+        }
+    }
+
+    private void onCommit(long lsn) throws InterruptedException {
+        commitLsn = lsn;
+        queue.endTransaction();
+        long now = System.nanoTime();
+        if (now - lastMarkerNanos > COMMIT_MARKER_INTERVAL_NANOS) {
+            lastMarkerNanos = now;
+            queue.put(WalChange.commit(new WalLocation(lsn, 0, lsn, 0)));
+        }
+    }
+
+    private WalChange toChange(WalLocation location, List<Column> row) {
+        @Nullable Object[] values = new Object[row.size()];
+        for (int i = 0; i < values.length; i++) {
+            values[i] = value(row.get(i));
+        }
+        return WalChange.row(location, layoutOf(row), values);
+    }
+
+    /** Caches two layouts, because at most two tables are captured. */
+    private ColumnLayout layoutOf(List<Column> row) {
+        ColumnLayout last = columns;
+        if (last != null && last.matches(row)) {
+            return last;
+        }
+        ColumnLayout next =
+                previousColumns != null && previousColumns.matches(row) ? previousColumns : ColumnLayout.of(row);
+        previousColumns = last;
+        columns = next;
+        return next;
+    }
+
+    private static @Nullable Object value(Column column) {
+        // Debezium needs the connection only for unknown types, which the captured columns do not have.
+        Object value = column.getValue(null, false);
+        if (value instanceof OffsetDateTime instant) {
+            if (instant.equals(PostgresValueConverter.POSITIVE_INFINITY_OFFSET_DATE_TIME)) {
+                return PostgresValueConverter.POSITIVE_INFINITY_TIMESTAMP_PG_STRING;
+            }
+            return instant.equals(PostgresValueConverter.NEGATIVE_INFINITY_OFFSET_DATE_TIME)
+                    ? PostgresValueConverter.NEGATIVE_INFINITY_TIMESTAMP_PG_STRING
+                    : instant.toString();
+        }
+        return value;
+    }
+
+    private WalLocation locationOf(ReplicationMessage message, long lsn) {
+        Instant time = message.getCommitTime();
+        // All changes of a transaction share one instance.
+        if (time != commitTime) {
+            commitTime = time;
+            commitMicros = time == null ? 0 : ChronoUnit.MICROS.between(Instant.EPOCH, time);
+        }
+        return new WalLocation(commitLsn, message.getTransactionId().orElse(0), lsn, commitMicros);
+    }
+}

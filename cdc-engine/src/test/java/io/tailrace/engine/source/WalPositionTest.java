@@ -1,0 +1,61 @@
+package io.tailrace.engine.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+import net.jqwik.api.constraints.LongRange;
+import org.junit.jupiter.api.Test;
+
+class WalPositionTest {
+
+    @Test
+    void jsonFormatIsStable() {
+        WalPosition position = new WalPosition(
+                "7713733112675679441", 2, "tailrace_shop_db", 1, 0x16_B374D848L, 748, 0x16_B374D8F0L, 3);
+        assertThat(position.toJson())
+                .isEqualTo(
+                        "{\"systemId\":\"7713733112675679441\",\"timeline\":2,\"slot\":\"tailrace_shop_db\",\"epoch\":1,"
+                                + "\"lsnCommit\":\"16/B374D848\",\"txId\":748,\"lsn\":\"16/B374D8F0\",\"index\":3}");
+        assertThat(position.withResourceIds(new WalPosition.ResourceIds("16400", "e", "c"))
+                        .toJson())
+                .endsWith("\"index\":3,\"publicationId\":\"16400\",\"rawEventsId\":\"e\",\"rawCommandsId\":\"c\"}");
+    }
+
+    @Property
+    void roundTripsThroughJson(
+            @ForAll String systemId,
+            @ForAll String slot,
+            @ForAll long commitLsn,
+            @ForAll long lsn,
+            @ForAll @LongRange(min = 0, max = 0xFFFF_FFFFL) long txId,
+            @ForAll @IntRange(min = 0) int index,
+            @ForAll String topicId) {
+        WalPosition position = new WalPosition(systemId, 1, slot, 1, commitLsn, txId, lsn, index);
+        assertThat(WalPosition.parse(position.toJson())).isEqualTo(position);
+        WalPosition withIds = position.withResourceIds(new WalPosition.ResourceIds("", topicId, ""));
+        assertThat(WalPosition.parse(withIds.toJson())).isEqualTo(withIds);
+        WalPosition withRefusal = position.withResourceIds(new WalPosition.ResourceIds("1", "e", "c", topicId, slot))
+                .atCommit(lsn);
+        assertThat(WalPosition.parse(withRefusal.toJson())).isEqualTo(withRefusal);
+    }
+
+    @Test
+    void ignoresUnknownKeys() {
+        WalPosition position = WalPosition.initial("s", 1, "slot", 8);
+        assertThat(WalPosition.parse(position.toJson().replace("{", "{\"later\":[1],")))
+                .isEqualTo(position);
+    }
+
+    @Test
+    void rejectsInvalidText() {
+        for (String text : new String[] {"", "null", "[]", "{", "{\"systemId\":\"s\"}", "x"}) {
+            assertThatIllegalArgumentException().as(text).isThrownBy(() -> WalPosition.parse(text));
+        }
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> WalPosition.parse(
+                        WalPosition.initial("s", 1, "slot", 8).toJson().replace("0/8", "8")));
+    }
+}

@@ -1,0 +1,98 @@
+package io.tailrace.cli.demo;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The counts and failed checks of a demo run.
+ *
+ * @param counts the counts by name, in printing order
+ * @param violations a description of each failed check
+ */
+record DemoSummary(Map<String, Number> counts, List<String> violations) {
+
+    private static final int MAX_EXAMPLES = 5;
+
+    /** Returns whether no row is missing, duplicated or out of order, and all planned failures and replays occurred. */
+    boolean passed() {
+        return violations.isEmpty();
+    }
+
+    static DemoSummary of(
+            DemoShop.TransactionCounts transactions, ObservedResults results, long replayed, double elapsedSeconds) {
+        Map<String, Number> counts = new LinkedHashMap<>();
+        counts.put("orders", results.orders());
+        counts.put("orderingKeys", results.keys());
+        counts.put("transactionsRolledBack", transactions.rolledBack());
+        counts.put("savepointsRolledBack", transactions.savepointsRolledBack());
+        counts.put("eventsCommitted", results.events().committed());
+        counts.put("eventsRouted", results.events().delivered());
+        counts.put("eventsMissing", results.events().missing().size());
+        counts.put("eventsDuplicated", results.events().duplicated().size());
+        counts.put("eventsUnexpected", results.events().unexpected().size());
+        counts.put("orderViolations", results.outOfOrder().size());
+        counts.put("commandsCommitted", results.commands().committed());
+        counts.put("commandEffects", results.commands().delivered());
+        counts.put("commandsMissing", results.commands().missing().size());
+        counts.put("commandEffectsDuplicated", results.commands().duplicated().size());
+        counts.put("commandEffectsUnexpected", results.commands().unexpected().size());
+        counts.put("retried", results.retried());
+        counts.put("deadLettered", results.deadLettered());
+        counts.put("replayed", replayed);
+        counts.put("elapsedSeconds", Math.round(elapsedSeconds * 10) / 10.0);
+        return new DemoSummary(counts, results.violations(transactions, replayed));
+    }
+
+    /** The results read from the tables and topics after delivery has finished. */
+    record ObservedResults(
+            long orders,
+            long keys,
+            DeliveryComparison events,
+            DeliveryComparison commands,
+            List<String> outOfOrder,
+            long retried,
+            long deadLettered,
+            long stillDead) {
+
+        private static final long POISON_ROWS = 2;
+
+        private List<String> violations(DemoShop.TransactionCounts transactions, long replayed) {
+            List<String> violations = new ArrayList<>();
+            expectEmpty(violations, "events committed and not routed", events.missing());
+            expectEmpty(violations, "events routed twice", events.duplicated());
+            expectEmpty(violations, "events routed that were never committed", events.unexpected());
+            expectEmpty(violations, "commands committed without an effect", commands.missing());
+            expectEmpty(violations, "commands with two effects", commands.duplicated());
+            expectEmpty(violations, "effects of commands that were never committed", commands.unexpected());
+            expectEmpty(violations, "out of order", outOfOrder);
+            expectCount(violations, "orders in the shop's table", transactions.committed(), orders);
+            expectCount(violations, "rows dead-lettered", POISON_ROWS, deadLettered);
+            expectCount(violations, "rows replayed", POISON_ROWS, replayed);
+            expectCount(violations, "rows still dead", 0, stillDead);
+            long failing = (long) DemoScenario.ORDERS / DemoScenario.FAILING_ONE_IN;
+            if (retried < failing) {
+                violations.add("rows retried: at least %d expected, %d seen".formatted(failing, retried));
+            }
+            return violations;
+        }
+
+        private static void expectEmpty(List<String> violations, String description, Collection<String> found) {
+            if (!found.isEmpty()) {
+                violations.add("%s: %d, such as %s"
+                        .formatted(
+                                description,
+                                found.size(),
+                                found.stream().limit(MAX_EXAMPLES).toList()));
+            }
+        }
+
+        private static void expectCount(List<String> violations, String description, long expected, long actual) {
+            if (expected != actual) {
+                violations.add("%s: %d expected, %d seen".formatted(description, expected, actual));
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package io.tailrace.cli.runtime;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.IOException;
+import java.lang.reflect.RecordComponent;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reloads the routes when the configuration file changes or SIGHUP arrives. Other changes need a restart and are
+ * logged.
+ *
+ * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}: routers and executors
+ * cannot switch at the same moment, and a new route must not take effect without its redaction.
+ *
+ * <p>Changes are detected by content, not by modification time, because mounted files are swapped through links and
+ * some editors write twice. A partly written file may be valid and misroute events, so content is applied only when two
+ * consecutive reads match.
+ */
+final class ConfigReloader implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigReloader.class);
+
+    static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** The delay between the two reads of a requested reload. */
+    private static final Duration REREAD_DELAY = Duration.ofMillis(300);
+
+    private final ContentReader file;
+    private final Function<String, TailraceConfig> parser;
+    private final Consumer<RouterConfig> listener;
+    private final Duration pollInterval;
+    private final Semaphore reloadRequests = new Semaphore(0);
+    private final Thread thread = Daemons.thread("tailrace-reload", this::run);
+
+    // Accessed only by the reload thread.
+    private TailraceConfig running;
+    private String lastRead = "";
+    private String lastProcessed = "";
+
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    /** Reads the current content of the file. */
+    interface ContentReader {
+        String read() throws IOException;
+    }
+
+    /**
+     * Starts polling the file.
+     *
+     * @param parser parses the content, and throws if it is invalid
+     * @param running the configuration at startup
+     * @param listener applies new routes, and throws if it cannot use them
+     */
+    ConfigReloader(
+            ContentReader file,
+            Function<String, TailraceConfig> parser,
+            TailraceConfig running,
+            Consumer<RouterConfig> listener,
+            Duration pollInterval) {
+        this.file = file;
+        this.parser = parser;
+        this.running = running;
+        this.listener = listener;
+        this.pollInterval = pollInterval;
+        thread.start();
+    }
+
+    /** Requests a reload even if the file is unchanged, because its placeholders may have new values. Thread-safe. */
+    void requestReload() {
+        reloadRequests.release();
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        thread.interrupt();
+    }
+
+    private void run() {
+        while (closed.getCount() > 0) {
+            try {
+                boolean isRequested = reloadRequests.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);
+                reloadRequests.drainPermits();
+                poll(isRequested);
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    private void poll(boolean isRequested) throws InterruptedException {
+        String text;
+        try {
+            text = file.read();
+            if (isRequested) {
+                lastRead = text;
+                if (closed.await(REREAD_DELAY.toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+                text = file.read();
+            }
+        } catch (IOException e) {
+            // The file may be missing briefly while it is replaced.
+            if (isRequested) {
+                LOG.error("Cannot read the configuration, keeping the current routes: {}", e.toString());
+            }
+            return;
+        }
+        boolean isStable = text.equals(lastRead);
+        lastRead = text;
+        if (!isStable) {
+            if (isRequested) {
+                reloadRequests.release();
+            }
+            return;
+        }
+        if (!isRequested && text.equals(lastProcessed)) {
+            return;
+        }
+        lastProcessed = text;
+        try {
+            apply(ignoreRotatedSecrets(parser.apply(text)), isRequested);
+        } catch (RuntimeException refused) {
+            // No reload failure may stop the running parts.
+            LOG.error("Configuration change rejected, keeping the current routes: {}", refused.getMessage());
+        }
+    }
+
+    /** Kafka's clients read rotated secrets themselves, so those need no restart. */
+    private TailraceConfig ignoreRotatedSecrets(TailraceConfig next) {
+        KafkaConfig kafka = running.kafka();
+        return next.kafka().bootstrapServers().equals(kafka.bootstrapServers())
+                        && next.kafka().properties().equals(kafka.currentProperties())
+                ? next.with(kafka)
+                : next;
+    }
+
+    private void apply(TailraceConfig next, boolean isRequested) {
+        if (!next.redact().equals(running.redact())) {
+            throw new StartRefused(
+                    "redact has changed, which requires a restart: until then the added paths are NOT hidden anywhere. "
+                            + "Restart routers and executors, or revert redact to reload only the routes");
+        }
+        RouterConfig before = running.router();
+        RouterConfig router = withReloadableSettings(before, next);
+        boolean routesChanged = !router.equals(before);
+        if (routesChanged) {
+            listener.accept(router);
+            running = running.with(router);
+            LOG.info(
+                    "Routes changed: rules={} default={}; waiting rows use the new routes when they become due",
+                    router.routes().rules().size(),
+                    router.routes().byDefault());
+        }
+        List<String> restartSections = Arrays.stream(TailraceConfig.class.getRecordComponents())
+                .filter(section -> !sectionValue(section, next).equals(sectionValue(section, running)))
+                .map(RecordComponent::getName)
+                .toList();
+        if (!restartSections.isEmpty()) {
+            LOG.warn("Configuration changes require a restart: sections={}", restartSections);
+        } else if (isRequested && !routesChanged) {
+            LOG.info("Configuration read again, nothing has changed");
+        }
+    }
+
+    /**
+     * Applies the settings that can change at runtime. Every part that reads one of them must also accept it through
+     * {@link Part#reload}.
+     */
+    static RouterConfig withReloadableSettings(RouterConfig before, TailraceConfig next) {
+        return before.with(next.router().routes(), next.router().retry());
+    }
+
+    private static Object sectionValue(RecordComponent section, TailraceConfig config) {
+        if (section.getName().equals("sources")) {
+            // A rotated secret file needs no restart.
+            return config.sources().stream().map(SourceConfig::current).toList();
+        }
+        try {
+            return section.getAccessor().invoke(config);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(section + " cannot be read", e);
+        }
+    }
+}

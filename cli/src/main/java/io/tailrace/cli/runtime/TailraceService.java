@@ -1,0 +1,79 @@
+package io.tailrace.cli.runtime;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.config.TextFile;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Runs the selected parts, the HTTP endpoints and configuration reloading until shutdown is requested or a part fails. */
+public record TailraceService(
+        TailraceConfig config, Set<PartType> partTypes, HandlerJars jars, ConfigOption configOption) {
+
+    private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(250);
+
+    /** The time allowed for shutdown in addition to the wait for running handlers. */
+    private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
+
+    /**
+     * Starts the parts and blocks until they are closed.
+     *
+     * @param onReady runs once, when all parts first become ready
+     * @return the exit code
+     */
+    public int run(GracefulShutdown shutdown, PrintWriter err, Runnable onReady) throws InterruptedException {
+        if (partTypes.contains(PartType.EXECUTOR)) {
+            shutdown.extendStopTimeout(config.executor().stopTimeout().plus(STOP_OVERHEAD));
+        }
+        PrometheusMeterRegistry metrics = ProcessMetrics.createRegistry();
+        List<Part> parts = partTypes.stream()
+                .map(type -> type.create(
+                        type == PartType.EXECUTOR ? jars.applyTo(config) : config,
+                        jars.handlers(),
+                        metrics,
+                        Clock.systemUTC()))
+                .toList();
+        try (RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
+                ConfigReloader reloader = watchFile(running);
+                MonitoringServer http =
+                        config.http().enabled() ? MonitoringServer.start(config.http(), metrics, running::all) : null) {
+            return awaitShutdownOrFailure(running, shutdown, err, onReady);
+        }
+    }
+
+    /** Handles SIGHUP whichever parts run: the signal must not end a process that has nothing to reload. */
+    private ConfigReloader watchFile(RunningParts running) {
+        Path path = configOption.file();
+        ConfigReloader reloader = new ConfigReloader(
+                () -> TextFile.read(path), configOption::reread, config, running::reload, ConfigReloader.POLL_INTERVAL);
+        ReloadSignal.install(reloader::requestReload);
+        return reloader;
+    }
+
+    private static int awaitShutdownOrFailure(
+            RunningParts running, GracefulShutdown shutdown, PrintWriter err, Runnable onReady)
+            throws InterruptedException {
+        boolean wasReady = false;
+        while (!shutdown.isRequestedWithin(HEALTH_CHECK_INTERVAL)) {
+            Optional<Part> failed = running.firstFailed();
+            if (failed.isPresent()) {
+                err.println("The %s has failed: %s"
+                        .formatted(failed.get().name(), failed.get().health().detail()));
+                return ExitCodes.FAILED;
+            }
+            if (!wasReady && running.areReady()) {
+                wasReady = true;
+                onReady.run();
+            }
+        }
+        return ExitCodes.OK;
+    }
+}

@@ -1,0 +1,29 @@
+package io.tailrace.cli;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import picocli.CommandLine;
+
+/** Runs command lines in the test's JVM and captures their exit code and output. */
+public final class CliRunner {
+
+    private CliRunner() {}
+
+    public record CliResult(int exitCode, String out, String err) {}
+
+    public static CliResult tailrace(String... arguments) {
+        return run(Tailrace.commandLine(), arguments);
+    }
+
+    public static CliResult run(Object verb, String... arguments) {
+        return run(new CommandLine(verb).setCaseInsensitiveEnumValuesAllowed(true), arguments);
+    }
+
+    private static CliResult run(CommandLine line, String... arguments) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exitCode =
+                line.setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(arguments);
+        return new CliResult(exitCode, out.toString(), err.toString());
+    }
+}

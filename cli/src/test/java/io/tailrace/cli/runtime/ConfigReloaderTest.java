@@ -1,0 +1,196 @@
+package io.tailrace.cli.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.tailrace.cli.config.ConfigFile;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+class ConfigReloaderTest {
+
+    private static final Duration SHORT_INTERVAL = Duration.ofMillis(20);
+    private static final Duration NEVER = Duration.ofHours(1);
+
+    @TempDir
+    Path directory;
+
+    private final BlockingQueue<RouterConfig> applied = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> logged = new LinkedBlockingQueue<>();
+    private final Logger log = (Logger) LoggerFactory.getLogger(ConfigReloader.class);
+    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            logged.add(event.getLevel() + " " + event.getFormattedMessage());
+        }
+    };
+
+    @BeforeEach
+    void attachAppender() {
+        appender.start();
+        log.addAppender(appender);
+    }
+
+    @AfterEach
+    void detachAppender() {
+        log.detachAppender(appender);
+    }
+
+    @Test
+    void appliesValidChangeAndLogsInvalidChangeOnce() throws Exception {
+        Path file = write("sales");
+        try (ConfigReloader reloader = reloader(file, SHORT_INTERVAL)) {
+            write("sales-2");
+            assertThat(next(applied).routes().rules())
+                    .extracting(rule -> rule.topic().orElse(""))
+                    .containsExactly("sales-2");
+            assertThat(next(logged)).startsWith("INFO Routes changed: rules=1");
+
+            write("shop.commands");
+            assertThat(next(logged)).startsWith("ERROR").contains("keeping the current routes", "written by Tailrace");
+            write("{");
+            assertThat(next(logged)).startsWith("ERROR").contains("keeping the current routes");
+            assertThat(logged.poll(SHORT_INTERVAL.toMillis() * 15, TimeUnit.MILLISECONDS))
+                    .as("logged once despite repeated polls")
+                    .isNull();
+            Files.delete(file);
+            write("refused");
+            assertThat(next(applied)).isNotNull();
+            assertThat(next(logged)).isEqualTo("ERROR Configuration change rejected, keeping the current routes: no");
+            write("sales-3");
+            assertThat(next(applied).routes().rules())
+                    .extracting(rule -> rule.topic().orElse(""))
+                    .containsExactly("sales-3");
+            assertThat(next(logged)).startsWith("INFO Routes changed");
+            assertThat(logged).as("each logged once").isEmpty();
+        }
+    }
+
+    @Test
+    void reloadsOnRequestAndLogsSectionsThatNeedRestart() throws Exception {
+        Path file = write("sales");
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            reloader.requestReload();
+            assertThat(next(logged)).isEqualTo("INFO Configuration read again, nothing has changed");
+            Files.writeString(
+                    file, text("sales-2") + "executor: {workers: 3}\nhttp: {port: 1}\nretention: {done: 1d}\n");
+            reloader.requestReload();
+            assertThat(next(applied)).isNotNull();
+            assertThat(next(logged)).startsWith("INFO Routes changed");
+            assertThat(next(logged)).startsWith("WARN").contains("sections=[executor, retention, http]");
+        }
+    }
+
+    /** A route must not take effect without its redaction. */
+    @Test
+    void rejectsWholeFileIfRedactChanges() throws Exception {
+        Path file = write("sales");
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            Files.writeString(file, text("sales-2") + "redact: {events: {sales.*: [card]}}\n");
+            reloader.requestReload();
+            assertThat(next(logged))
+                    .startsWith("ERROR")
+                    .contains("keeping the current routes", "redact has changed", "NOT hidden");
+            assertThat(applied).isEmpty();
+            Files.writeString(file, text("sales-2"));
+            reloader.requestReload();
+            assertThat(next(applied)).isNotNull();
+        }
+    }
+
+    @Test
+    void sighupTriggersReload() throws Exception {
+        try (ConfigReloader reloader = reloader(write("sales"), NEVER)) {
+            ReloadSignal.install(reloader::requestReload);
+            new ProcessBuilder(
+                            "kill",
+                            "-HUP",
+                            Long.toString(ProcessHandle.current().pid()))
+                    .start()
+                    .waitFor();
+            assertThat(next(logged)).isEqualTo("INFO Configuration read again, nothing has changed");
+        }
+    }
+
+    /** A partly written file may be valid and still contain the wrong routes. */
+    @Test
+    void waitsUntilFileContentIsStable() throws Exception {
+        Path file = write("sales");
+        for (boolean isRequested : List.of(true, false)) {
+            BlockingQueue<String> unfinished = new LinkedBlockingQueue<>(List.of(text("s"), text("sal")));
+            ConfigReloader.ContentReader growing = () -> {
+                String part = unfinished.poll();
+                return part == null ? text("sales-2") : part;
+            };
+            try (ConfigReloader reloader = reloader(file, growing, isRequested ? NEVER : SHORT_INTERVAL)) {
+                if (isRequested) {
+                    reloader.requestReload();
+                }
+                assertThat(next(applied).routes().rules())
+                        .extracting(rule -> rule.topic().orElse(""))
+                        .containsExactly("sales-2");
+            }
+        }
+    }
+
+    private ConfigReloader reloader(Path file, Duration pollInterval) {
+        return reloader(file, () -> Files.readString(file), pollInterval);
+    }
+
+    private ConfigReloader reloader(Path file, ConfigReloader.ContentReader content, Duration pollInterval) {
+        TailraceConfig running = ConfigFile.read(file);
+        return new ConfigReloader(
+                content,
+                text -> ConfigFile.read("tailrace.yml", text),
+                running,
+                changed -> {
+                    applied.add(changed);
+                    if (changed.routes()
+                            .rules()
+                            .get(0)
+                            .topic()
+                            .filter("refused"::equals)
+                            .isPresent()) {
+                        throw new StartRefused("no");
+                    }
+                },
+                pollInterval);
+    }
+
+    /** Replaces the file in one step. */
+    private Path write(String topic) throws IOException {
+        Path next = Files.writeString(directory.resolve("next.yml"), text(topic));
+        return Files.move(next, directory.resolve("tailrace.yml"), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private static String text(String topic) {
+        return """
+                namespace: shop
+                source: {database: shop, user: app}
+                kafka: {bootstrap-servers: "127.0.0.1:1"}
+                router: {routes: {rules: [{pattern: sales.*, topic: "%s"}]}}
+                """.formatted(topic);
+    }
+
+    private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
+        T next = queue.poll(60, TimeUnit.SECONDS);
+        assertThat(next).as("within a minute").isNotNull();
+        return next;
+    }
+}

@@ -1,0 +1,64 @@
+package io.tailrace.executor;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.SQLExceptionOverride;
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** Configures the executor's JDBC connection pool: one connection per worker, plus a few for background tasks. */
+final class ExecutorPool {
+
+    /** After this wait a worker treats the database as down. */
+    private static final Duration BORROW_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
+
+    /** Time for the claim and the stamp. It also lets the executor detect a handler timeout before the server does. */
+    private static final Duration TRANSACTION_MARGIN = Duration.ofSeconds(5);
+
+    private ExecutorPool() {}
+
+    /** The maximum duration of a transaction, which the server also enforces. */
+    static Duration transactionLimit(ExecutorConfig executor) {
+        return executor.handlerTimeout().plus(TRANSACTION_MARGIN);
+    }
+
+    /** Succeeds even while the database is down. */
+    static HikariDataSource open(TailraceConfig config, Duration transactionLimit) {
+        SourceConfig source = config.source();
+        HikariConfig pool = new HikariConfig();
+        pool.setPoolName("tailrace-executor-" + source.name());
+        // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
+        pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
+                .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
+                .dataSource());
+        pool.setMaximumPoolSize(config.executor().workers() + 4);
+        pool.setMinimumIdle(1);
+        pool.setAutoCommit(false);
+        pool.setConnectionTimeout(BORROW_TIMEOUT.toMillis());
+        pool.setValidationTimeout(BORROW_TIMEOUT.toMillis() / 2);
+        pool.setInitializationFailTimeout(-1);
+        pool.setExceptionOverride(new EvictionPolicy());
+        return new HikariDataSource(pool);
+    }
+
+    /**
+     * Evicts only connections that are really lost. HikariCP's default also evicts on SQLSTATE 0A000 (feature not
+     * supported). A handler that fails with it would appear to have lost its connection and be retried forever.
+     */
+    static final class EvictionPolicy implements SQLExceptionOverride {
+        @java.lang.Override
+        public Override adjudicate(SQLException error) {
+            return HandlerErrorKind.of(error.getSQLState()) == HandlerErrorKind.CONNECTION_LOST
+                    ? Override.MUST_EVICT
+                    : Override.DO_NOT_EVICT;
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.tailrace.executor;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.run.PeerExecutors;
+import java.lang.annotation.Target;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Discovers executors with different command handlers, so that a command without a local handler can be forwarded. Each
+ * executor appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to
+ * partitions. Executors with a configured {@code client.id} are not discovered. Thread-safe.
+ */
+final class PeerDiscovery implements PeerExecutors, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
+
+    private static final String DIGEST_PREFIX = "-handlers-";
+
+    private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
+
+    /** Keeps the metric current while no command is forwarded. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
+
+    /** How long a description of the group, or the failure to get one, is used. */
+    private static final Duration CACHE_TTL = Duration.ofSeconds(1);
+
+    private static final int TIMEOUT_MILLIS = 10_000;
+
+    /** Two clients of one process must not have the same name. */
+    private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
+
+    private final TailraceConfig config;
+    private final String ownDigest;
+    private final ScheduledThreadPoolExecutor timer;
+    private volatile int handlerSetCount = 1;
+
+    /** Guarded by this, as is its expiry. */
+    private Optional<Map<String, List<TopicPartition>>> cached = Optional.empty();
+
+    private long expiresNanos = System.nanoTime();
+
+    PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
+        this.config = config;
+        this.ownDigest = handlers.digest();
+        this.timer = Daemons.timer("tailrace-executor-handler-sets", 1);
+        metrics.registerHandlerSets(() -> handlerSetCount);
+    }
+
+    /** Returns the configuration with a {@code client.id} that advertises this executor's handlers. */
+    TailraceConfig memberConfig() {
+        Map<String, String> properties = new HashMap<>(config.kafka().properties());
+        properties.putIfAbsent(
+                CommonClientConfigs.CLIENT_ID_CONFIG,
+                "consumer-" + ExecutorConsumer.commandGroup(config) + "-" + CLIENT_SEQUENCE.incrementAndGet()
+                        + DIGEST_PREFIX + ownDigest);
+        return config.with(new KafkaConfig(
+                config.kafka().bootstrapServers(), properties, config.kafka().fromFiles()));
+    }
+
+    void start() {
+        timer.scheduleWithFixedDelay(
+                this::refreshIfExpired,
+                REFRESH_INTERVAL.toMillis(),
+                REFRESH_INTERVAL.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public Optional<Target> nextTarget(DueRecord record) {
+        Set<String> tried = new TreeSet<>(Set.of(ownDigest));
+        record.headers().text(HeaderName.FORWARDED_BY).ifPresent(text -> tried.addAll(List.of(text.split(",", -1))));
+        String forwardedBy = String.join(",", tried);
+        Optional<Map<String, List<TopicPartition>>> sets = refreshIfExpired();
+        if (sets.isPresent() && tried.containsAll(sets.get().keySet())) {
+            return Optional.empty();
+        }
+        List<TopicPartition> partitions = sets.orElse(Map.of()).entrySet().stream()
+                .filter(set -> !tried.contains(set.getKey()))
+                .flatMap(set -> set.getValue().stream())
+                .toList();
+        return Optional.of(new Target(
+                partitions.isEmpty()
+                        ? null
+                        : partitions.get(Math.floorMod(record.key().hashCode(), partitions.size())),
+                forwardedBy));
+    }
+
+    /** Returns the partitions by digest, or empty if Kafka does not respond. */
+    private synchronized Optional<Map<String, List<TopicPartition>>> refreshIfExpired() {
+        if (System.nanoTime() - expiresNanos >= 0) {
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                cached = Optional.of(describe(admin));
+                handlerSetCount = Math.max(1, cached.get().size());
+            } catch (KafkaException e) {
+                LOG.debug("Failed to discover the handlers of other executors; will retry", e);
+                cached = Optional.empty();
+            }
+            expiresNanos = System.nanoTime() + CACHE_TTL.toNanos();
+        }
+        return cached;
+    }
+
+    /** Partitions by digest. During a rebalance the members are listed without partitions. */
+    Map<String, List<TopicPartition>> describe(Admin admin) {
+        Map<String, List<TopicPartition>> sets = new TreeMap<>();
+        DescribeConsumerGroupsOptions options = new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MILLIS);
+        for (ConsumerGroupDescription group : AdminCalls.await(
+                        admin.describeConsumerGroups(List.of(ExecutorConsumer.commandGroup(config)), options)
+                                .all())
+                .values()) {
+            for (MemberDescription member : group.members()) {
+                Matcher matcher = DIGEST_PATTERN.matcher(member.clientId());
+                if (matcher.find()) {
+                    sets.computeIfAbsent(matcher.group(1), digest -> new ArrayList<>())
+                            .addAll(member.assignment().topicPartitions());
+                }
+            }
+        }
+        return sets;
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+    }
+}

@@ -1,0 +1,115 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.contract.failure.FailureKind;
+import io.tailrace.contract.failure.SqlStates;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
+
+/**
+ * Classifies an error of a handler or its commit by whether it counts toward the retry limit. It builds on {@link
+ * SqlStates}:
+ *
+ * <table>
+ * <caption>Classification</caption>
+ * <tr><th>Error</th><th>Result</th></tr>
+ * <tr><td>Transient, session ended: 08xxx, 57Pxx, 53300</td><td>{@link #CONNECTION_LOST}</td></tr>
+ * <tr><td>Other transient: out of disk, memory or locks</td><td>{@link #OUTAGE}</td></tr>
+ * <tr><td>25006, read-only: set by the handler, since the claim could write</td><td>{@link #FAILURE}</td></tr>
+ * <tr><td>Serialization failure or deadlock</td><td>{@link #CONFLICT}</td></tr>
+ * <tr><td>Timeout</td><td>{@link #TIMEOUT}</td></tr>
+ * <tr><td>42501, missing privilege</td><td>No attempt; see {@link #missingGrant}</td></tr>
+ * <tr><td>Any other SQLSTATE, or none</td><td>{@link #FAILURE}</td></tr>
+ * </table>
+ *
+ * <p>The caller must itself recognize a cancellation (57014) that the executor's shutdown caused.
+ */
+public enum HandlerErrorKind {
+    /** Uses an attempt. */
+    FAILURE,
+    /** Uses an attempt: the run took too long. */
+    TIMEOUT,
+    /** Retried immediately without using an attempt, up to {@link #MAX_CONFLICTS} consecutive times. */
+    CONFLICT,
+    /**
+     * Uses no attempt if another connection confirms the outage, up to {@link #MAX_CONFLICTS} consecutive times. The
+     * limit catches a handler that itself exhausts locks or disk space on every run.
+     */
+    OUTAGE,
+    /** The connection was lost. Uses no attempt; the next claim finds the row's state. */
+    CONNECTION_LOST;
+
+    /** The number of consecutive conflicts or outages that use no attempt. */
+    public static final int MAX_CONFLICTS = 3;
+
+    private static final String READ_ONLY = "25006";
+
+    public static HandlerErrorKind of(@Nullable String sqlState) {
+        if (sqlState == null) {
+            return FAILURE;
+        }
+        return switch (SqlStates.kindOf(sqlState).orElse(FailureKind.ROW)) {
+            case TRANSIENT -> sqlState.equals(READ_ONLY) ? FAILURE : endsSession(sqlState) ? CONNECTION_LOST : OUTAGE;
+            case CONFLICT -> CONFLICT;
+            case TIMEOUT -> TIMEOUT;
+            case OPERATOR, ROW -> FAILURE;
+        };
+    }
+
+    private static boolean endsSession(String sqlState) {
+        return sqlState.startsWith("08") || sqlState.startsWith("57P") || sqlState.equals("53300");
+    }
+
+    /**
+     * Classifies an exception by its first SQL cause that is not an ordinary failure. For {@link #CONNECTION_LOST}, the caller
+     * must check which connection was lost, because a handler may use other databases.
+     */
+    public static HandlerErrorKind of(Throwable thrown) {
+        return findSqlCause(thrown, error -> of(error.getSQLState()) != FAILURE)
+                .map(error -> of(error.getSQLState()))
+                .orElse(FAILURE);
+    }
+
+    /**
+     * Returns whether the next attempt needs a new connection. A session keeps failing with 0A000 after a migration
+     * invalidates its cached plan.
+     */
+    public static boolean requiresNewConnection(Throwable thrown) {
+        return findSqlCause(thrown, error -> "0A000".equals(error.getSQLState()))
+                .isPresent();
+    }
+
+    /**
+     * Finds a cause that reports a missing privilege. Rejections by a row policy or trigger have the same SQLSTATE and
+     * are excluded.
+     */
+    public static Optional<SQLException> missingGrant(Throwable thrown) {
+        return findSqlCause(thrown, error -> "42501".equals(error.getSQLState()))
+                .filter(error -> findSqlCause(error, HandlerErrorKind::isPolicyOrTriggerError)
+                        .isEmpty());
+    }
+
+    /** Detects row-level security and PL/pgSQL RAISE by the server routine's name, which is not localized. */
+    private static boolean isPolicyOrTriggerError(SQLException error) {
+        ServerErrorMessage serverError = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
+        String routine = serverError == null ? null : serverError.getRoutine();
+        return "ExecWithCheckOptions".equals(routine) || "exec_stmt_raise".equals(routine);
+    }
+
+    private static Optional<SQLException> findSqlCause(Throwable thrown, Predicate<SQLException> predicate) {
+        // Guard against cyclic cause chains.
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
+            if (cause instanceof SQLException sql && predicate.test(sql)) {
+                return Optional.of(sql);
+            }
+        }
+        return Optional.empty();
+    }
+}

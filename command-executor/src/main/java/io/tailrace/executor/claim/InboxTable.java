@@ -1,0 +1,168 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locks the inbox rows of one subscription and writes their outcomes. An event gets its row with its first stamp.
+ * Immutable.
+ *
+ * <p>A claim takes the same advisory lock as {@code Inbox.once}. A replay revives a dead row in the claim's
+ * transaction, at the dead letter's revision, so two replays run it only once.
+ */
+public final class InboxTable extends RowTable {
+
+    private final String claimSql;
+
+    /** @param limit the server ends a claim's transaction after this time */
+    public InboxTable(String subscription, TableNames names, Duration limit) {
+        super(
+                names,
+                subscription,
+                "delivery",
+                "t.subscription = q.subscription AND t.event_id = q.id",
+                names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)",
+                limit);
+        this.claimSql = select("claim_delivery", 10) + "; " + SAVEPOINT;
+    }
+
+    @Override
+    public List<String> checkRequirements(Connection connection) throws SQLException {
+        return DatabaseRequirements.INBOX.findUnmet(connection, this);
+    }
+
+    @Override
+    public Claim claim(Connection connection, ClaimRequest request) throws SQLException {
+        EventContent event = request.requireEvent();
+        Sql.RowMapper<ClaimedRow> content = row -> new ClaimedRow(
+                event.name(),
+                request.orderingKey(),
+                event.payload(),
+                event.contentType(),
+                event.headersJson(),
+                event.origin(),
+                readProgress(row, null),
+                row.getLong("lag_ms"));
+        return Sql.one(
+                connection,
+                claimSql,
+                row -> readClaim(row, request, null, content),
+                channel,
+                request.id(),
+                request.source(),
+                Sql.text(request.orderingKey()),
+                request.place().packed(),
+                request.revision(),
+                event.replay(),
+                request.rejected(),
+                event.raw().committedMillis(),
+                limitMillis);
+    }
+
+    @Override
+    Object[] completionParameters(Claim claim) {
+        return rowParameters(claim.request(), claim.xid());
+    }
+
+    /** Inbox rows must be durable, because callers of {@code Inbox.once} act on them immediately. */
+    @Override
+    public boolean allowsAsyncCommit() {
+        return false;
+    }
+
+    @Override
+    public Optional<Stamp> stampWaiting(
+            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
+            throws SQLException {
+        return stamp(
+                connection,
+                "stamp_delivery_waiting",
+                claim,
+                attemptsUsed,
+                retryTime.waitMillis(),
+                retryTime.epochMillis(),
+                Sql.text(error));
+    }
+
+    @Override
+    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
+            throws SQLException {
+        return stamp(connection, "stamp_delivery_held", claim, name, Sql.text(error));
+    }
+
+    @Override
+    public Optional<Stamp> stampDead(
+            Connection connection,
+            Claim claim,
+            int attemptsUsed,
+            Reason reason,
+            @Nullable String error,
+            boolean stopsKey)
+            throws SQLException {
+        return stamp(connection, "stamp_delivery_dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
+    }
+
+    @Override
+    public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
+            throws SQLException {
+        if (queued.isEmpty()) {
+            return List.of();
+        }
+        List<EventContent> events =
+                queued.stream().map(ClaimRequest::requireEvent).toList();
+        return callBatchStamp(
+                connection,
+                "stamp_deliveries_behind",
+                channel,
+                queued.get(0).source(),
+                orderingKey,
+                after,
+                Sql.array(connection, "uuid", queued, ClaimRequest::id),
+                Sql.array(connection, "integer", queued, ClaimRequest::revision),
+                Sql.array(connection, "bigint", queued, row -> row.place().packed()),
+                Sql.array(connection, "text", events, EventContent::name),
+                Sql.array(connection, "integer", events, event -> event.raw().partition()),
+                Sql.array(connection, "bigint", events, event -> event.raw().offset()));
+    }
+
+    @Override
+    public void markDeadLettersPublished(Connection connection, List<UUID> ids, List<Integer> revisions)
+            throws SQLException {
+        Sql.run(
+                connection,
+                select("announced_deliveries", 3),
+                channel,
+                connection.createArrayOf("uuid", ids.toArray()),
+                connection.createArrayOf("integer", revisions.toArray()));
+    }
+
+    private Optional<Stamp> stamp(Connection connection, String function, Claim claim, Object... values)
+            throws SQLException {
+        Sql.run(connection, select("open_delivery", 8), rowParameters(claim.request()));
+        return stamp(connection, function, List.of(channel, claim.id()), claim, values);
+    }
+
+    /** The parameters of the functions that insert an inbox row. */
+    private Object[] rowParameters(ClaimRequest request, Object... fence) {
+        EventContent event = request.requireEvent();
+        EventContent.RawLocation location = event.raw().location();
+        List<Object> parameters = new ArrayList<>(List.of(channel, request.id(), request.revision()));
+        Collections.addAll(parameters, fence);
+        Collections.addAll(parameters, event.name(), request.source(), Sql.text(request.orderingKey()));
+        parameters.add(location == null ? OptionalInt.empty() : OptionalInt.of(location.partition()));
+        parameters.add(location == null ? OptionalLong.empty() : OptionalLong.of(location.offset()));
+        return parameters.toArray();
+    }
+}

@@ -1,0 +1,108 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Origin;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads events from the outbox table by id, so that they can be handled without Kafka. Relies on the id index.
+ * Immutable.
+ */
+public final class OutboxReader {
+
+    private static final String FIND = """
+            SELECT id, event_name, event_version, ordering_key, %2$s, content_type,
+                tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent,
+                ceil(EXTRACT(epoch FROM occurred_at) * 1000)::bigint
+            FROM %1$s WHERE id = ANY (?)""";
+
+    private static final String CONTENT = "payload::text AS payload, payload_binary, headers::text AS headers";
+
+    private static final String NO_CONTENT =
+            "NULL::text AS payload, NULL::bytea AS payload_binary, NULL::text AS headers";
+
+    private final String find;
+    private final String list;
+
+    public OutboxReader(TableNames names) {
+        this.find = FIND.formatted(names.qualified(names.outbox()), CONTENT);
+        this.list = FIND.formatted(names.qualified(names.outbox()), NO_CONTENT);
+    }
+
+    /**
+     * An event read from the outbox.
+     *
+     * @param name empty if the stored name is invalid or contradicts the version column
+     * @param content uses the insert time as the commit time
+     */
+    public record OutboxEntry(UUID id, @Nullable String orderingKey, Optional<RowName> name, EventContent content) {}
+
+    /** Reads the visible events without payloads and headers, which together might not fit in memory. */
+    public Map<UUID, OutboxEntry> list(Connection connection, Collection<UUID> ids) throws SQLException {
+        return read(connection, list, ids);
+    }
+
+    /** Reads one event with its payload and headers; empty if it is not visible. */
+    public Optional<OutboxEntry> find(Connection connection, UUID id) throws SQLException {
+        return Optional.ofNullable(read(connection, find, List.of(id)).get(id));
+    }
+
+    /** Omits an id that several rows share, because it does not identify one event. */
+    private static Map<UUID, OutboxEntry> read(Connection connection, String select, Collection<UUID> ids)
+            throws SQLException {
+        return Sql.list(connection, select, OutboxReader::readEvent, connection.createArrayOf("uuid", ids.toArray()))
+                .stream()
+                .collect(Collectors.groupingBy(OutboxEntry::id))
+                .values()
+                .stream()
+                .filter(rows -> rows.size() == 1)
+                .collect(Collectors.toMap(rows -> rows.get(0).id(), rows -> rows.get(0)));
+    }
+
+    private static OutboxEntry readEvent(ResultSet row) throws SQLException {
+        String name = row.getString(2);
+        int storedVersion = row.getInt(3);
+        OptionalInt version = row.wasNull() ? OptionalInt.empty() : OptionalInt.of(storedVersion);
+        Optional<RowName> valid = RowName.event(name)
+                .name()
+                .filter(event -> event.version(version).isPresent());
+        String text = row.getString("payload");
+        byte[] binary = row.getBytes("payload_binary");
+        String contentType = row.getString("content_type");
+        return new OutboxEntry(
+                row.getObject(1, UUID.class),
+                row.getString(4),
+                valid,
+                new EventContent(
+                        name,
+                        valid.map(event -> event.version(version).orElse(1)).orElse(1),
+                        binary != null ? Bytes.of(binary) : text != null ? Bytes.utf8(text) : null,
+                        false,
+                        contentType != null
+                                ? contentType
+                                : binary != null ? "application/octet-stream" : "application/json",
+                        row.getString("headers"),
+                        new Origin(
+                                row.getString(9),
+                                row.getString(10),
+                                row.getString(11),
+                                row.getString(12),
+                                row.getString(13),
+                                row.getString(14)),
+                        new EventContent.RawMetadata(null, row.getLong(15)),
+                        false));
+    }
+}

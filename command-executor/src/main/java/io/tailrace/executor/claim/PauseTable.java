@@ -1,0 +1,118 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and updates the {@code pause} table, which lists the command and event names that must not run. An instance
+ * serves one channel. Every method runs in the transaction of its connection. Immutable.
+ */
+public final class PauseTable {
+
+    private final String channel;
+    private final String select;
+
+    /** For commands. */
+    public PauseTable(TableNames names) {
+        this(names, Topics.COMMANDS);
+    }
+
+    public PauseTable(TableNames names, String channel) {
+        this.channel = channel;
+        this.select = "SELECT * FROM " + TableNames.quoted(names.schema()) + ".";
+    }
+
+    /**
+     * The pause of one name.
+     *
+     * @param probe the row that tests whether the circuit breaker can close
+     * @param probeDue whether it is time for the next probe
+     */
+    public record PauseEntry(PauseKind kind, @Nullable UUID probe, boolean probeDue) {}
+
+    /** All paused names. {@link RoutePattern#ALL} among them pauses a whole subscription. */
+    public Map<String, PauseEntry> readAll(Connection connection) throws SQLException {
+        return read(connection, "held_names(?)", channel);
+    }
+
+    /** The pause of a name, or of its whole subscription. */
+    public Optional<PauseEntry> find(Connection connection, String name) throws SQLException {
+        Map<String, PauseEntry> names =
+                read(connection, "held_names(?) WHERE name IN (?,?)", channel, name, RoutePattern.ALL);
+        return Optional.ofNullable(names.get(isSubscriptionPaused(names) ? RoutePattern.ALL : name));
+    }
+
+    /** Whether one of these pauses applies to a name. */
+    public boolean isPaused(Map<String, PauseEntry> names, String name) {
+        return names.containsKey(name) || isSubscriptionPaused(names);
+    }
+
+    /** Whether the whole subscription is paused. For commands the pattern is an ordinary name. */
+    public boolean isSubscriptionPaused(Map<String, PauseEntry> names) {
+        return !channel.equals(Topics.COMMANDS) && names.containsKey(RoutePattern.ALL);
+    }
+
+    /**
+     * Pauses a name. Returns false, and changes nothing, if it is already paused.
+     *
+     * @param note the reason, for operators
+     * @param probeAfter null unless a circuit breaker pauses the name
+     */
+    public boolean pause(Connection connection, String name, PauseKind kind, String note, @Nullable Duration probeAfter)
+            throws SQLException {
+        Long probeMillis = probeAfter == null ? null : probeAfter.toMillis();
+        return Sql.isTrue(
+                connection, select + "hold_name(?,?,?,'executor',?,?)", channel, name, kind.text(), note, probeMillis);
+    }
+
+    /** Resumes a name if its pause is of this kind. Returns whether it was. */
+    public boolean resume(Connection connection, String name, PauseKind kind) throws SQLException {
+        return Sql.isTrue(connection, select + "release_name(?,?,?)", channel, name, kind.text());
+    }
+
+    /**
+     * Dispatches rows of resumed names, and returns their number. Events paused less than 2 s ago are left for a later
+     * call, because their reply may be in flight.
+     */
+    public int dispatchResumed(Connection connection, int limit) throws SQLException {
+        return Sql.one(connection, select + "wake_held(?,?)", row -> row.getInt(1), channel, limit);
+    }
+
+    /**
+     * Dispatches one row as a circuit breaker's probe, if a probe is due. Probes rotate through the heads of the keys,
+     * so one bad row cannot keep the breaker open. No other probe follows during the lease.
+     */
+    public Optional<UUID> probe(Connection connection, String name, Duration lease) throws SQLException {
+        String sql = select + "probe_held(?,?,?) AS id WHERE id IS NOT NULL";
+        return Sql.first(connection, sql, row -> row.getObject(1, UUID.class), channel, name, lease.toMillis());
+    }
+
+    /** Schedules the next probe after one has failed. */
+    public void postponeProbe(Connection connection, String name, Duration after) throws SQLException {
+        Sql.run(connection, select + "put_off_probe(?,?,?)", channel, name, after.toMillis());
+    }
+
+    private Map<String, PauseEntry> read(Connection connection, String from, Object... parameters) throws SQLException {
+        return Sql.list(connection, select + from, PauseTable::readPause, parameters).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    private static Map.Entry<String, PauseEntry> readPause(ResultSet row) throws SQLException {
+        PauseKind kind = PauseKind.of(row.getString("kind"));
+        return Map.entry(
+                row.getString("name"),
+                new PauseEntry(kind, row.getObject("probe", UUID.class), row.getBoolean("probe_due")));
+    }
+}

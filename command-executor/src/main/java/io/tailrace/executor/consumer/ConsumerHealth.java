@@ -1,0 +1,34 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Health.State;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Holds the health of the executor's Kafka consumer and logs each change of state. Thread-safe. */
+final class ConsumerHealth {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ConsumerHealth.class);
+
+    private Health health = new Health(State.STARTING, "joining the consumer group");
+
+    synchronized Health health() {
+        return health;
+    }
+
+    /** {@link State#STOPPED} is final, and is the only state that can follow {@link State#FAILED}. */
+    synchronized void setState(State state, String detail) {
+        boolean terminal = health.state() == State.FAILED || health.state() == State.STOPPED;
+        if (health.state() == state || (terminal && state != State.STOPPED)) {
+            return;
+        }
+        if (state == State.FAILED) {
+            LOG.error("Executor consumer failed; fix the cause and restart: {}", detail);
+        } else if (state == State.WAITING) {
+            LOG.warn("Executor consumer cannot read from Kafka and keeps retrying: {}", detail);
+        } else {
+            LOG.info("Executor consumer is {} {}", state, detail);
+        }
+        health = new Health(state, detail);
+    }
+}

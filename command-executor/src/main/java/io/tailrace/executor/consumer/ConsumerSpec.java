@@ -1,0 +1,96 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The consumer group, topics and record decoder that an {@link ExecutorConsumer} uses.
+ *
+ * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
+ * Immutable, apart from the live views of topics and topic ids.
+ */
+public final class ConsumerSpec {
+
+    private final String group;
+    private final Supplier<List<String>> topics;
+    private final DueRecordDecoder decoder;
+    private final Optional<String> clientId;
+    private final Map<String, String> topicIdHashes;
+
+    private ConsumerSpec(
+            String group,
+            Supplier<List<String>> topics,
+            DueRecordDecoder decoder,
+            Map<String, String> topicIdHashes,
+            Optional<String> clientId) {
+        this.topicIdHashes = topicIdHashes;
+        this.clientId = clientId;
+        this.group = group;
+        this.topics = topics;
+        this.decoder = decoder;
+    }
+
+    /**
+     * Returns the settings for consuming due commands.
+     *
+     * @param generation of the commands topic, see {@link io.tailrace.broker.TopicGeneration}
+     */
+    public static ConsumerSpec ofCommands(TailraceConfig config, int generation) {
+        List<String> topics = ExecutorConsumer.commandTopics(config);
+        return new ConsumerSpec(
+                ExecutorConsumer.commandGroup(config),
+                () -> topics,
+                new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
+                Map.of(),
+                Optional.empty());
+    }
+
+    /**
+     * Returns the settings for consuming a subscription's events and their redeliveries.
+     *
+     * @param topics called before every poll
+     * @param topicIdHashes live view of the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
+     */
+    public static ConsumerSpec ofSubscription(
+            TailraceConfig config,
+            SubscriptionConfig subscription,
+            Supplier<List<String>> topics,
+            Map<String, String> topicIdHashes,
+            String clientId) {
+        return new ConsumerSpec(
+                config.namespace()
+                        .executorGroup(subscription.name(), config.source().name()),
+                topics,
+                new EventDecoder(
+                        subscription,
+                        config.topicNames(),
+                        config.ceSource(),
+                        config.topics().partitions()),
+                topicIdHashes,
+                Optional.of(clientId));
+    }
+
+    public String group() {
+        return group;
+    }
+
+    List<String> topics() {
+        return topics.get();
+    }
+
+    Map<String, String> topicIdHashes() {
+        return topicIdHashes;
+    }
+
+    Optional<String> clientId() {
+        return clientId;
+    }
+
+    DueRecordDecoder decoder() {
+        return decoder;
+    }
+}

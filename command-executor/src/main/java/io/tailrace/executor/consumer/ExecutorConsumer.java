@@ -1,0 +1,372 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Health.State;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The executor's Kafka consumer thread: it queues due records for the workers, commits settled offsets and pauses full
+ * partitions.
+ *
+ * <p>Revocation does not wait for running rows. The next owner finds them locked, backs off, and later finds them
+ * settled. Topics are subscribed by name, because a pattern would read new topics before their initial offsets are
+ * committed.
+ *
+ * <p>Public methods may be called from any thread.
+ */
+public final class ExecutorConsumer implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ExecutorConsumer.class);
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
+
+    /** Bounds how much the next owner rereads after a crash. */
+    private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
+
+    /** For blocking Kafka calls, including the final commit and leaving the group. */
+    private static final Duration KAFKA_CALL_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The coordinator counts as unreachable after this time or three missed heartbeats, whichever is longer. */
+    private static final Duration MIN_HEARTBEAT_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration RESTART_BACKOFF = Duration.ofSeconds(1);
+
+    /**
+     * A full partition may exceed its budget by one fetch, and the client buffers another. A larger batch is still
+     * fetched whole.
+     */
+    private static final int MAX_PARTITION_FETCH_BYTES = 1 << 18;
+
+    /** Added partitions are noticed within this time. */
+    private static final int METADATA_MAX_AGE_MILLIS = 5_000;
+
+    private static final int MAX_POLL_RECORDS = 500;
+
+    private static final int DEFAULT_SESSION_TIMEOUT_MILLIS = 10_000;
+
+    private final TailraceConfig config;
+    private final KeyedWorkerPool queues;
+    private final ExecutorMetrics metrics;
+    private final ConsumerSpec spec;
+
+    private final ConsumerHealth state = new ConsumerHealth();
+    private final AssignedPartitions partitions;
+    private final StartOffsets startOffsets;
+    private final CountDownLatch stopping = new CountDownLatch(1);
+    private final Thread thread = Daemons.thread("tailrace-executor-intake", this::run);
+    private final InitialOffsetCommitter initialOffsets = new InitialOffsetCommitter();
+
+    private long nextCommit = System.nanoTime();
+    private final Duration heartbeatTimeout;
+    private double heartbeats;
+    private long lastContactNanos = System.nanoTime();
+
+    /** Does nothing until {@link #start}. */
+    public ExecutorConsumer(TailraceConfig config, ConsumerSpec spec, KeyedWorkerPool queues, ExecutorMetrics metrics) {
+        this.config = config;
+        this.spec = spec;
+        this.queues = queues;
+        this.metrics = metrics;
+        this.startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
+        this.partitions = new AssignedPartitions(queues, metrics, KAFKA_CALL_TIMEOUT, startOffsets);
+        Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
+        this.heartbeatTimeout = threeMissed.compareTo(MIN_HEARTBEAT_TIMEOUT) > 0 ? threeMissed : MIN_HEARTBEAT_TIMEOUT;
+    }
+
+    /** Returns the topics of due commands. Every partition must have a committed offset before {@link #start}. */
+    public static List<String> commandTopics(TailraceConfig config) {
+        Topics topics = config.topicNames();
+        return List.of(topics.commands(), topics.redelivery(Topics.COMMANDS));
+    }
+
+    public static String commandGroup(TailraceConfig config) {
+        return config.namespace().executorGroup(Topics.COMMANDS, config.source().name());
+    }
+
+    /** Whether the router writes in transactions. Only then can a deleted offset be taken for a transaction marker. */
+    public static boolean isTransactional(TailraceConfig config) {
+        return config.router().guarantee() == Guarantee.EXACTLY_ONCE;
+    }
+
+    /** Returns the time without heartbeats after which the broker reassigns a member's partitions. */
+    public static Duration sessionTimeout(TailraceConfig config) {
+        String configured = config.kafka().properties().get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+        return Duration.ofMillis(configured == null ? DEFAULT_SESSION_TIMEOUT_MILLIS : Long.parseLong(configured));
+    }
+
+    private static Duration heartbeatInterval(TailraceConfig config) {
+        String configured = config.kafka().properties().get(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        return configured == null ? sessionTimeout(config).dividedBy(5) : Duration.ofMillis(Long.parseLong(configured));
+    }
+
+    /**
+     * Commits offsets for partitions that the group does not consume yet, and waits for the result.
+     *
+     * @throws KafkaException if the commit failed or its result is unknown; the caller may retry
+     */
+    public void commitInitialOffsets(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        initialOffsets.commit(offsets);
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    public Health health() {
+        return state.health();
+    }
+
+    /**
+     * Commits settled offsets and leaves the group. Stop the workers first: offsets that settle later are not
+     * committed.
+     */
+    @Override
+    public void close() {
+        stopping.countDown();
+
+        try {
+            thread.join(KAFKA_CALL_TIMEOUT.multipliedBy(3).toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (thread.isAlive()) {
+            LOG.warn(
+                    "Executor consumer did not leave its group in time; its partitions are reassigned after the session timeout");
+        }
+        state.setState(State.STOPPED, "");
+    }
+
+    private void run() {
+        while (!isStopping()) {
+            try {
+                KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
+                try {
+                    RebalanceListener rebalance = new RebalanceListener(consumer);
+                    List<String> topics = List.of();
+                    startOffsets.reset();
+                    while (!isStopping() && !startOffsets.isOutdated()) {
+                        List<String> currentTopics = spec.topics();
+                        if (!currentTopics.equals(topics)) {
+                            consumer.subscribe(currentTopics, rebalance);
+                            topics = currentTopics;
+                        }
+                        pollOnce(consumer);
+                    }
+                } finally {
+                    partitions.releaseAll(consumer);
+                    // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
+                    consumer.close(CloseOptions.timeout(KAFKA_CALL_TIMEOUT));
+                }
+            } catch (InvalidOffsetException | StartRefused gone) {
+                // Offsets or records were lost after startup. The next start reports the loss and its fix.
+
+                state.setState(State.FAILED, String.valueOf(gone.getMessage()));
+                return;
+            } catch (KafkaException e) {
+                // A new consumer resumes from the committed offsets.
+                state.setState(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
+                metrics.intakeRestarted();
+                backOff(RESTART_BACKOFF);
+            } catch (RuntimeException bug) {
+                LOG.error("Unexpected error in the executor consumer; restarting it", bug);
+                metrics.intakeRestarted();
+                backOff(RESTART_BACKOFF);
+            }
+        }
+    }
+
+    private Map<String, Object> settings() {
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, spec.group());
+        KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountStickyAssignor.class);
+        settings.putIfAbsent(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, DEFAULT_SESSION_TIMEOUT_MILLIS);
+        settings.put(
+                ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
+                Math.toIntExact(heartbeatInterval(config).toMillis()));
+        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
+        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
+        settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);
+        settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MILLIS);
+        spec.clientId().ifPresent(id -> settings.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, id));
+        return settings;
+    }
+
+    private void pollOnce(KafkaConsumer<byte[], byte[]> consumer) {
+        ConsumerRecords<byte[], byte[]> records;
+        try {
+            records = consumer.poll(POLL_TIMEOUT);
+        } catch (OffsetOutOfRangeException e) {
+            Map<TopicPartition, Long> skippedTo = startOffsets.skipDeletedMarkers(consumer, e);
+            if (skippedTo.isEmpty()) {
+                startOffsets.repair(consumer, e);
+                throw new KafkaException("a routed topic was recreated or truncated: " + e.partitions());
+            }
+            partitions.advanceTo(skippedTo);
+            return;
+        }
+        initialOffsets.commitPending(consumer, KAFKA_CALL_TIMEOUT);
+        partitions.activate(consumer);
+        for (TopicPartition partition : records.partitions()) {
+            enqueue(partitions.get(partition), records.records(partition));
+        }
+        Map<TopicPartition, Long> positions = new HashMap<>();
+        records.nextOffsets().forEach((partition, next) -> positions.put(partition, next.offset()));
+        partitions.advanceTo(positions);
+        for (PartitionAssignment assignment : partitions.activeAssignments()) {
+            assignment.watermark().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
+        }
+        applyBackpressure(consumer);
+        if (System.nanoTime() - nextCommit >= 0) {
+            partitions.commitAsync(consumer);
+            updateHealthAndMetrics(consumer);
+            nextCommit = System.nanoTime() + COMMIT_INTERVAL.toNanos();
+        }
+    }
+
+    /**
+     * A member without partitions is also ready. Missing heartbeat responses are the only sign that the broker is
+     * unreachable.
+     */
+    private void updateHealthAndMetrics(KafkaConsumer<byte[], byte[]> consumer) {
+        metrics.oldestUnfinishedNanos(partitions.activeAssignments().stream()
+                .map(PartitionAssignment::oldestUnsettledNanos)
+                .filter(OptionalLong::isPresent)
+                .mapToLong(OptionalLong::getAsLong)
+                .min());
+        // Count responses: Kafka's last-heartbeat metric only shows when a request was sent.
+        double responses = consumer.metrics().entrySet().stream()
+                .filter(metric -> metric.getKey().name().equals("heartbeat-total"))
+                .map(metric -> metric.getValue().metricValue())
+                .filter(Number.class::isInstance)
+                .mapToDouble(value -> ((Number) value).doubleValue())
+                .sum();
+        if (responses != heartbeats) {
+            heartbeats = responses;
+            lastContactNanos = System.nanoTime();
+        }
+        if (System.nanoTime() - lastContactNanos > heartbeatTimeout.toNanos()) {
+            state.setState(State.WAITING, "the group's coordinator does not answer");
+        } else if (consumer.groupMetadata().generationId() > 0) {
+            state.setState(State.READY, "");
+        }
+    }
+
+    private void enqueue(PartitionAssignment assignment, List<ConsumerRecord<byte[], byte[]>> records) {
+        List<DueRecord> due = new ArrayList<>(records.size());
+        assignment.recordPoll(records.get(0).offset());
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+            if (!spec.decoder().accepts(record)) {
+                assignment.watermark().skip(record.offset());
+                continue;
+            }
+            try {
+                DueRecord row = spec.decoder().decode(record);
+                if (assignment.watermark().offer(row.offset(), row.queueKey(), row.heapBytes())) {
+                    due.add(row);
+                }
+            } catch (DueRecordDecoder.MalformedRecordException error) {
+                skipMalformed(assignment, record, error);
+            }
+        }
+        queues.submit(assignment, due);
+    }
+
+    private void skipMalformed(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, Exception error) {
+        if (assignment.watermark().skip(record.offset())) {
+            LOG.error(
+                    "Skipping malformed record {}@{}: {}", assignment.partition(), record.offset(), error.getMessage());
+            metrics.recordUnreadable();
+        }
+    }
+
+    /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
+    private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer) {
+        boolean workersPaused = queues.isPaused();
+        Set<TopicPartition> paused = consumer.paused();
+        List<TopicPartition> toPause = new ArrayList<>();
+        List<TopicPartition> toResume = new ArrayList<>();
+        int unsettled = 0;
+        for (PartitionAssignment assignment : partitions.activeAssignments()) {
+            OffsetTracker watermark = assignment.watermark();
+            unsettled += watermark.unsettledCount();
+            boolean isPaused = paused.contains(assignment.partition());
+            if (!isPaused && (workersPaused || watermark.isFull())) {
+                toPause.add(assignment.partition());
+            } else if (isPaused && !workersPaused && watermark.hasRoom()) {
+                toResume.add(assignment.partition());
+            }
+        }
+        metrics.setQueued(unsettled);
+        consumer.pause(toPause);
+        consumer.resume(toResume);
+    }
+
+    private boolean isStopping() {
+        return stopping.getCount() == 0;
+    }
+
+    private void backOff(Duration wait) {
+        try {
+            stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private final class RebalanceListener implements ConsumerRebalanceListener {
+
+        private final KafkaConsumer<byte[], byte[]> consumer;
+
+        private RebalanceListener(KafkaConsumer<byte[], byte[]> consumer) {
+            this.consumer = consumer;
+        }
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
+            partitions.onAssigned(consumer, assigned);
+            lastContactNanos = System.nanoTime();
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> revoked) {
+            partitions.release(consumer, revoked, true);
+        }
+
+        @Override
+        public void onPartitionsLost(Collection<TopicPartition> lost) {
+            partitions.release(consumer, lost, false);
+        }
+    }
+}

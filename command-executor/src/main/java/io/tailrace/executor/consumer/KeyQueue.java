@@ -1,0 +1,114 @@
+package io.tailrace.executor.consumer;
+
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queued rows of one ordering key in one partition, oldest first.
+ *
+ * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyedWorkerPool} guards it with
+ * its lock; the methods for workers take that lock themselves.
+ */
+final class KeyQueue implements QueueProcessor.QueueView {
+
+    private final Id id;
+    private final KeyedWorkerPool owner;
+    private final ArrayDeque<RowTask> tasks = new ArrayDeque<>();
+    private volatile @Nullable RowTask current;
+
+    /** Identifies a queue by partition assignment and {@link DueRecord#queueKey}. */
+    record Id(PartitionAssignment assignment, Object queueKey) {
+
+        static Id of(RowTask task) {
+            return new Id(task.assignment(), task.record().queueKey());
+        }
+    }
+
+    KeyQueue(Id id, KeyedWorkerPool owner) {
+        this.id = id;
+        this.owner = owner;
+    }
+
+    Id id() {
+        return id;
+    }
+
+    boolean isEmpty() {
+        return tasks.isEmpty();
+    }
+
+    void putLast(RowTask task) {
+        tasks.addLast(task);
+    }
+
+    /** Marks the queue as taken by a worker and returns its head. */
+    RowTask acquire() {
+        RowTask head = tasks.getFirst();
+        current = head;
+        return head;
+    }
+
+    /** Removes the finished rows and marks the queue as no longer taken. */
+    void release(List<RowTask> finished) {
+        remove(finished);
+        current = null;
+    }
+
+    /** Returns the tasks that have an attachment, or none while a worker has the queue. */
+    Stream<RowTask> tasksWithAttachment() {
+        return current == null ? tasks.stream().filter(RowTask::hasAttachment) : Stream.empty();
+    }
+
+    PartitionAssignment assignment() {
+        return id.assignment();
+    }
+
+    @Override
+    public RowTask head() {
+        return Objects.requireNonNull(current, "no worker has this queue");
+    }
+
+    @Override
+    public List<RowTask> following(int limit) {
+        synchronized (owner) {
+            if (id.assignment().isRevoked()) {
+                return List.of();
+            }
+            return tasks.stream().filter(task -> task != current).limit(limit).toList();
+        }
+    }
+
+    @Override
+    public boolean canContinue() {
+        return owner.canContinue(assignment());
+    }
+
+    /** Avoids scanning a long queue in the usual case that only the head finished. */
+    private void remove(List<RowTask> finished) {
+        if (finished.size() == 1 && finished.get(0) == tasks.peekFirst()) {
+            tasks.removeFirst();
+        } else if (!finished.isEmpty()) {
+            tasks.removeIf(new HashSet<>(finished)::contains);
+        }
+    }
+
+    /** Inserts at the front, or directly after the head if a worker is running it. */
+    void putFirst(RowTask task) {
+        if (current == null) {
+            tasks.addFirst(task);
+        } else {
+            RowTask head = tasks.removeFirst();
+            tasks.addFirst(task);
+            tasks.addFirst(head);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return id.toString();
+    }
+}

@@ -1,0 +1,296 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.contract.Daemons;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
+ *
+ * <p>There is a queue per partition, source and key, and one for each unkeyed row. One worker at a time has a queue.
+ * Thread-safe: a single lock guards all state and is never held while a row runs.
+ */
+public final class KeyedWorkerPool implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeyedWorkerPool.class);
+
+    /** Long enough that a recurring bug does not flood the log. */
+    private static final Duration ERROR_BACKOFF = Duration.ofSeconds(1);
+
+    /** A row that crashes the process does so quickly. The limit keeps a slow row from stalling its partition. */
+    private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
+    private final ReadyQueues readyQueues = new ReadyQueues();
+    private final List<Thread> workers = new ArrayList<>();
+    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
+    private final Duration isolationTimeout;
+    private @Nullable QueueProcessor processor;
+    private int running;
+    private boolean paused;
+    private boolean stopped;
+
+    /**
+     * Accepts rows at once, but runs none until {@link #start}.
+     *
+     * @param workerCount the number of worker threads
+     */
+    public KeyedWorkerPool(int workerCount) {
+        this(workerCount, ISOLATION_TIMEOUT);
+    }
+
+    KeyedWorkerPool(int workerCount, Duration isolationTimeout) {
+        this.isolationTimeout = isolationTimeout;
+
+        for (int i = 1; i <= workerCount; i++) {
+            workers.add(Daemons.thread("tailrace-executor-worker-" + i, this::runWorker));
+        }
+    }
+
+    public void start(QueueProcessor queueProcessor) {
+        this.processor = queueProcessor;
+        workers.forEach(Thread::start);
+    }
+
+    /** Queues records of one partition, in order. */
+    synchronized void submit(PartitionAssignment assignment, Collection<DueRecord> records) {
+        if (!isActive(assignment)) {
+            return;
+        }
+        for (DueRecord record : records) {
+            add(new RowTask(record, assignment, this), false);
+        }
+        notify();
+    }
+
+    /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
+    void revoke(Collection<PartitionAssignment> assignments) {
+        List<RowTask> tasksToCleanUp;
+        synchronized (this) {
+            assignments.forEach(PartitionAssignment::revoke);
+            tasksToCleanUp = tasksToCleanUp(queue -> queue.assignment().isRevoked());
+            queues.values().removeIf(queue -> queue.assignment().isRevoked());
+            readyQueues.removeRevoked();
+        }
+        notifyDropped(tasksToCleanUp);
+    }
+
+    private List<RowTask> tasksToCleanUp(Predicate<KeyQueue> isDropped) {
+        return queues.values().stream()
+                .filter(isDropped)
+                .flatMap(KeyQueue::tasksWithAttachment)
+                .toList();
+    }
+
+    private void notifyDropped(List<RowTask> tasks) {
+        QueueProcessor current = processor;
+        if (current != null && !tasks.isEmpty()) {
+            try {
+                current.onDropped(tasks);
+            } catch (RuntimeException e) {
+                LOG.error(
+                        "Unexpected error while cleaning up {} dropped tasks; their rows are left unchanged",
+                        tasks.size(),
+                        e);
+            }
+        }
+    }
+
+    /**
+     * Runs the first rows of a partition, one per worker thread, in isolation: any of them may have crashed the
+     * previous owner. Call before submitting its records.
+     */
+    synchronized void startIsolation(PartitionAssignment assignment) {
+        assignment.suspects(workers.size());
+    }
+
+    private synchronized void endIsolation(PartitionAssignment assignment) {
+        assignment.suspects(0);
+        readyQueues.endIsolation(assignment);
+        notify();
+    }
+
+    /** Starts no more rows until {@link #resume}. Used while the database is down. */
+    public synchronized void pause() {
+        paused = true;
+    }
+
+    public synchronized void resume() {
+        paused = false;
+        notify();
+    }
+
+    public synchronized boolean isPaused() {
+        return paused;
+    }
+
+    public synchronized int busyWorkers() {
+        return running;
+    }
+
+    /** Drops all queued rows without settling their offsets. Does not wait for running rows. */
+    public void stop() {
+        List<RowTask> tasksToCleanUp;
+        synchronized (this) {
+            stopped = true;
+            tasksToCleanUp = tasksToCleanUp(queue -> true);
+            readyQueues.clear();
+            queues.clear();
+            notifyAll();
+        }
+        notifyDropped(tasksToCleanUp);
+    }
+
+    /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
+    public boolean awaitIdle(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        for (Thread worker : workers) {
+            TimeUnit.NANOSECONDS.timedJoin(worker, deadline - System.nanoTime());
+        }
+        return busyWorkers() == 0;
+    }
+
+    @Override
+    public void close() {
+        stop();
+        timer.shutdownNow();
+    }
+
+    synchronized void resubmit(RowTask task) {
+        if (isActive(task.assignment())) {
+            // Use a new task: the old one may not have been removed from the queue yet.
+            add(new RowTask(task.record(), task.assignment(), this), true);
+            notify();
+        }
+    }
+
+    private void add(RowTask task, boolean first) {
+        KeyQueue.Id id = KeyQueue.Id.of(task);
+        KeyQueue queue = queues.get(id);
+        if (queue == null) {
+            queue = new KeyQueue(id, this);
+            queues.put(id, queue);
+            readyQueues.add(queue);
+        }
+        if (first) {
+            queue.putFirst(task);
+        } else {
+            queue.putLast(task);
+        }
+    }
+
+    synchronized boolean canContinue(PartitionAssignment assignment) {
+        return !paused && isActive(assignment);
+    }
+
+    private void runWorker() {
+        KeyQueue queue = take();
+        while (queue != null) {
+            QueueProcessor.Outcome outcome;
+            try {
+                outcome = Objects.requireNonNull(processor).run(queue);
+            } catch (Throwable e) {
+                LOG.error(
+                        "Unexpected error in a worker; retrying the row in {} ms: {}",
+                        ERROR_BACKOFF.toMillis(),
+                        queue.head().record(),
+                        e);
+                outcome = QueueProcessor.Outcome.retryAfter(ERROR_BACKOFF);
+            }
+            queue = releaseAndTake(queue, outcome);
+        }
+    }
+
+    /** Releases a queue and takes the next under one lock. It is often the same queue, so no other worker needs waking. */
+    private @Nullable KeyQueue releaseAndTake(KeyQueue queue, QueueProcessor.Outcome outcome) {
+        RowTask head = queue.head();
+        synchronized (this) {
+            queue.release(outcome.finished());
+            if (isActive(queue.assignment())) {
+                onRunFinished(queue, head);
+                requeue(queue, outcome.retryAfter().orElse(Duration.ZERO));
+                return take();
+            }
+        }
+        // Clean up outside the lock, but while still counted as running, so that shutdown does not close the pool
+        // meanwhile.
+        notifyDropped(queue.tasksWithAttachment().toList());
+        onRunFinished(queue, head);
+        return take();
+    }
+
+    /** Waits for a ready queue, and wakes another worker if more are ready. Returns null after {@link #stop}. */
+    private synchronized @Nullable KeyQueue take() {
+        while (!stopped && (paused || !readyQueues.hasNext())) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                LOG.trace("Ignoring a late interrupt for a handler that has returned", e);
+            }
+        }
+        if (stopped) {
+            return null;
+        }
+        KeyQueue queue = Objects.requireNonNull(readyQueues.poll());
+        PartitionAssignment assignment = queue.assignment();
+        boolean suspect = readyQueues.isSuspect(queue);
+        queue.acquire().setSuspect(suspect);
+        if (suspect && assignment.markSuspectStarted()) {
+            // The timeout starts with the first suspect, which may have waited for those of other partitions.
+            timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
+        }
+        running++;
+        if (readyQueues.hasNext()) {
+            notify();
+        }
+        return queue;
+    }
+
+    private synchronized void onRunFinished(KeyQueue queue, RowTask head) {
+        running--;
+        if (readyQueues.release(queue) && head.hasRunAsSuspect()) {
+            onSuspectSurvived(queue.assignment());
+        }
+    }
+
+    private void requeue(KeyQueue queue, Duration wait) {
+        if (queue.isEmpty()) {
+            queues.remove(queue.id());
+        } else if (wait.isZero()) {
+            readyQueues.add(queue);
+        } else {
+            timer.schedule(() -> markReady(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private boolean isActive(PartitionAssignment assignment) {
+        return !stopped && !assignment.isRevoked();
+    }
+
+    /** Counts a suspect only after it has returned, so that the partition's other rows never run beside it. */
+    private void onSuspectSurvived(PartitionAssignment assignment) {
+        if (assignment.suspects() == 1) {
+            endIsolation(assignment);
+        } else if (assignment.suspects() > 1) {
+            assignment.suspects(assignment.suspects() - 1);
+        }
+    }
+
+    private synchronized void markReady(KeyQueue queue) {
+        if (isActive(queue.assignment())) {
+            readyQueues.add(queue);
+            notify();
+        }
+    }
+}

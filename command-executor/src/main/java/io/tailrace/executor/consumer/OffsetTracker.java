@@ -1,0 +1,275 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.broker.OffsetMetadata;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+
+/**
+ * Tracks the unfinished records of one partition to decide which to queue, where to read next and which offset to
+ * commit.
+ *
+ * <p>A record is settled once it never needs to be read again. The committed offset is that of the first unsettled
+ * record. Thread-safe.
+ *
+ * <table>
+ * <caption>Crash points</caption>
+ * <tr><th>crash</th><th>the next owner</th></tr>
+ * <tr><td>before the claim</td><td>runs the row</td></tr>
+ * <tr><td>between claim and database commit</td><td>runs the row, which was rolled back</td></tr>
+ * <tr><td>after a direct row completed</td><td>finds it completed and skips it</td></tr>
+ * <tr><td>after a row from a lane completed</td><td>finds it completed and replies {@code done}</td></tr>
+ * <tr><td>between a waiting or dead stamp and its reply</td><td>finds a higher revision and rebuilds the reply from the
+ * row</td></tr>
+ * <tr><td>between reply and offset commit</td><td>replies again; the lane drops the duplicate revision</td></tr>
+ * <tr><td>after the offset, or metadata that omits the record, was committed</td><td>skips the record</td></tr>
+ * </table>
+ *
+ * <p>A slow key must not stall its partition, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Its
+ * further rows are deferred: they stay in the topic while reading continues. When the key has room, the consumer seeks
+ * back to the first deferred row; a second consumer would add a second position to track. Until then all newer rows of
+ * the key are deferred too, which keeps their order. A new owner starts with such a reread for the keys listed in the
+ * offset metadata.
+ */
+public final class OffsetTracker {
+
+    static final int MAX_ROWS_PER_KEY = 200;
+
+    /** Deferred rows are reread when their key's queue has shrunk to this size. */
+    static final int KEY_REFILL_THRESHOLD = 100;
+
+    /** Queued rows at which the partition is paused; several times the limit of one key. */
+    private static final int PAUSE_THRESHOLD = 1000;
+
+    private static final int RESUME_THRESHOLD = 500;
+
+    /** A key may use the partition's byte budget divided by this. */
+    private static final int KEY_BUDGET_DIVISOR = PAUSE_THRESHOLD / MAX_ROWS_PER_KEY;
+
+    private final TreeMap<Long, QueuedRow> unsettled = new TreeMap<>();
+    private final Map<Object, KeyUsage> queued = new HashMap<>();
+    private final LongSupplier maxBytes;
+    private long bytes;
+    private final Map<Object, DeferredRows> deferredByKey = new HashMap<>();
+
+    /**
+     * Each key's first unfinished offset, from the previous owner's metadata. The key is unknown until that record is
+     * read.
+     */
+    private final TreeSet<Long> inheritedOffsets;
+
+    /** All records below this offset have been read, and are settled unless tracked above. */
+    private long end;
+
+    /** The consumer's position. */
+    private long next;
+
+    private boolean rereading;
+
+    private record QueuedRow(Object key, long bytes) {}
+
+    private record KeyUsage(int rows, long bytes) {
+
+        private static final KeyUsage EMPTY = new KeyUsage(0, 0);
+
+        KeyUsage plus(int moreRows, long moreBytes) {
+            return new KeyUsage(rows + moreRows, bytes + moreBytes);
+        }
+    }
+
+    /** The rows of one key that were left in the topic for a later reread. */
+    private static final class DeferredRows {
+        /**
+         * The key's rows before this offset are queued or settled. The offset metadata lists it to identify the key to
+         * the next owner.
+         */
+        private long row;
+
+        /** The lowest offset to queue: {@link #row}, or the next offset once that row is queued. */
+        private long from;
+
+        /** Set when a row did not fit in this pass, so the key's later rows must be deferred too. */
+        private boolean overflowed;
+
+        private DeferredRows(long row, boolean overflowed) {
+            this.row = row;
+            this.from = row;
+            this.overflowed = overflowed;
+        }
+
+        private void markQueued(long offset) {
+            row = offset;
+            from = offset + 1;
+        }
+    }
+
+    /**
+     * Resumes from a committed offset and its metadata.
+     *
+     * @param maxBytes the current heap budget for queued rows
+     */
+    OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
+        this.maxBytes = maxBytes;
+        this.next = committed.offset();
+        this.end = Math.max(committed.offset(), committed.readUpTo());
+        this.inheritedOffsets = new TreeSet<>(committed.unfinished());
+        this.rereading = end > committed.offset();
+    }
+
+    /**
+     * Registers a polled row.
+     *
+     * @param key see {@link DueRecord#queueKey}
+     * @param size estimated heap size in bytes
+     * @return true to queue the row now; false if it is deferred, already queued or settled
+     */
+    synchronized boolean offer(long offset, Object key, long size) {
+        boolean firstRead = advance(offset);
+        boolean inherited = inheritedOffsets.remove(offset);
+        DeferredRows deferred = deferredByKey.get(key);
+        if (deferred == null && inherited) {
+            deferred = new DeferredRows(offset, false);
+            deferredByKey.put(key, deferred);
+        }
+        boolean expected = deferred == null ? firstRead : rereading && !deferred.overflowed && offset >= deferred.from;
+        if (!expected) {
+            return false;
+        }
+        KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
+        if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR) {
+            deferredByKey.put(key, new DeferredRows(offset, true));
+            return false;
+        }
+        if (deferred != null) {
+            deferred.markQueued(offset);
+        }
+        unsettled.put(offset, new QueuedRow(key, size));
+        queued.put(key, usage.plus(1, size));
+        bytes += size;
+        return true;
+    }
+
+    /** Registers a record that needs no processing. Returns false if it was read before. */
+    synchronized boolean skip(long offset) {
+        inheritedOffsets.remove(offset);
+        return advance(offset);
+    }
+
+    /**
+     * Advances past offsets that poll does not return, such as transaction markers. All earlier records must have been
+     * offered.
+     */
+    synchronized void advanceTo(long position) {
+        next = Math.max(next, position);
+        end = Math.max(end, next);
+    }
+
+    private boolean advance(long offset) {
+        if (offset < next) {
+            throw new IllegalStateException(
+                    "offset " + offset + " was read, but offset " + next + " or higher was expected");
+        }
+        next = offset + 1;
+        boolean firstRead = offset >= end;
+        end = Math.max(end, next);
+        return firstRead;
+    }
+
+    /** Allows the committed offset to advance past a record. Idempotent. */
+    synchronized void settle(long offset) {
+        QueuedRow row = unsettled.remove(offset);
+        if (row != null) {
+            bytes -= row.bytes();
+            queued.computeIfPresent(row.key(), (key, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
+        }
+    }
+
+    /**
+     * Starts or ends a reread, and returns the offset to which the consumer must seek, if any. Call after offering all
+     * polled records.
+     */
+    synchronized OptionalLong nextSeek() {
+        if (rereading) {
+            boolean caughtUp = next >= end;
+            if (!caughtUp
+                    && !(inheritedOffsets.isEmpty()
+                            && deferredByKey.values().stream().allMatch(key -> key.overflowed))) {
+                return OptionalLong.empty();
+            }
+            rereading = false;
+            if (!caughtUp) {
+                next = end;
+                return OptionalLong.of(end);
+            }
+            inheritedOffsets.clear();
+            deferredByKey.values().removeIf(key -> !key.overflowed);
+        }
+        // Only keys with room: a full key may be far behind, and rereading from there would delay all keys needlessly.
+        List<DeferredRows> ready = deferredByKey.entrySet().stream()
+                .filter(key -> hasRoom(key.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
+        if (ready.isEmpty()) {
+            return OptionalLong.empty();
+        }
+        rereading = true;
+        ready.forEach(key -> key.overflowed = false);
+        next = ready.stream().mapToLong(key -> key.from).min().orElseThrow();
+        return OptionalLong.of(next);
+    }
+
+    private boolean hasRoom(Object key) {
+        KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
+        return usage.rows() <= KEY_REFILL_THRESHOLD && usage.bytes() <= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR / 2;
+    }
+
+    /** Returns the offset and metadata to commit. The offset never decreases. */
+    synchronized OffsetMetadata commitMetadata() {
+        TreeMap<Long, Object> rows = new TreeMap<>();
+        unsettled.forEach((offset, row) -> rows.put(offset, row.key()));
+        deferredByKey.forEach((key, deferred) -> rows.put(deferred.row, key));
+        inheritedOffsets.forEach(offset -> rows.put(offset, offset));
+        Set<Object> keys = new HashSet<>();
+        List<Long> firstOffsets = new ArrayList<>();
+        rows.forEach((offset, key) -> {
+            if (keys.add(key)) {
+                firstOffsets.add(offset);
+            }
+        });
+        return new OffsetMetadata(true, commitOffset(), end, firstOffsets);
+    }
+
+    /** Returns the offset of the first unsettled record, or the next unread offset if all are settled. */
+    synchronized long commitOffset() {
+        long first = end;
+        if (!unsettled.isEmpty()) {
+            first = Math.min(first, unsettled.firstKey());
+        }
+        if (!inheritedOffsets.isEmpty()) {
+            first = Math.min(first, inheritedOffsets.first());
+        }
+        for (DeferredRows deferred : deferredByKey.values()) {
+            first = Math.min(first, deferred.row);
+        }
+        return first;
+    }
+
+    synchronized boolean isFull() {
+        return unsettled.size() >= PAUSE_THRESHOLD || bytes >= maxBytes.getAsLong();
+    }
+
+    synchronized boolean hasRoom() {
+        return unsettled.size() <= RESUME_THRESHOLD && bytes <= maxBytes.getAsLong() / 2;
+    }
+
+    synchronized int unsettledCount() {
+        return unsettled.size();
+    }
+}

@@ -1,0 +1,95 @@
+package io.tailrace.executor.consumer;
+
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A due record that is queued or running in this executor, with its local retry state.
+ *
+ * <p>It stays in its key's queue until reported as finished, and holds back the partition's committed offset until
+ * {@link #settle}. Used by one worker at a time; {@link #settle} and {@link #resubmit} may be called from any thread.
+ */
+public final class RowTask {
+
+    /** State that a {@link QueueProcessor} keeps between runs of a task. Each implementation uses a single attachment class. */
+    public interface Attachment {}
+
+    private final DueRecord record;
+    private final PartitionAssignment assignment;
+    private final KeyedWorkerPool queues;
+    private @Nullable Attachment attachment;
+    private int backoffs;
+    private boolean suspect;
+    private boolean ranAsSuspect;
+
+    RowTask(DueRecord record, PartitionAssignment assignment, KeyedWorkerPool queues) {
+        this.record = record;
+        this.assignment = assignment;
+        this.queues = queues;
+    }
+
+    public DueRecord record() {
+        return record;
+    }
+
+    public <M extends Attachment> Optional<M> attachment(Class<M> type) {
+        return Optional.ofNullable(attachment).map(type::cast);
+    }
+
+    public void attachment(Attachment value) {
+        this.attachment = value;
+    }
+
+    boolean hasAttachment() {
+        return attachment != null;
+    }
+
+    /** Returns the number of consecutive backoffs. */
+    public int backoffs() {
+        return backoffs;
+    }
+
+    public int incrementBackoffs() {
+        return ++backoffs;
+    }
+
+    /** Allows the committed offset to advance past this record. */
+    public void settle() {
+        assignment.watermark().settle(record.offset());
+    }
+
+    /**
+     * Returns a finished task to the front of its queue because its reply was not delivered. The next claim rebuilds
+     * the reply from the row.
+     */
+    public void resubmit() {
+        queues.resubmit(this);
+    }
+
+    /** Whether this row may have crashed the partition's previous owner. Only one suspect runs at a time. */
+    public boolean isSuspect() {
+        return suspect;
+    }
+
+    void setSuspect(boolean value) {
+        this.suspect = value;
+    }
+
+    /** Records that this suspect's handler runs. Isolation ends once enough suspects have run without a crash. */
+    public void markSuspectRun() {
+        ranAsSuspect = true;
+    }
+
+    boolean hasRunAsSuspect() {
+        return ranAsSuspect;
+    }
+
+    /** Whether the partition is known to be revoked. The broker may have reassigned it earlier. */
+    public boolean isRevoked() {
+        return assignment.isRevoked();
+    }
+
+    PartitionAssignment assignment() {
+        return assignment;
+    }
+}

@@ -1,0 +1,140 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides at which offset, and when, a consumer starts to read each assigned partition. Consumer thread only. */
+final class StartOffsets {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StartOffsets.class);
+
+    private final TailraceConfig config;
+    private final ConsumerSpec spec;
+    private final Duration timeout;
+
+    /** The id hash of each routed topic, as the current consumer first saw it. */
+    private final Map<String, String> topicIdHashes = new HashMap<>();
+
+    private final PartitionBarriers barriers = new PartitionBarriers(this::highWatermarks);
+
+    StartOffsets(TailraceConfig config, ConsumerSpec spec, Duration timeout) {
+        this.config = config;
+        this.spec = spec;
+        this.timeout = timeout;
+    }
+
+    /** Forgets the topics of the previous client. */
+    void reset() {
+        topicIdHashes.clear();
+        barriers.clear();
+    }
+
+    /** Whether a topic was recreated, which invalidates the consumer's positions. */
+    boolean isOutdated() {
+        return topicIdHashes.entrySet().stream()
+                .anyMatch(each ->
+                        !each.getValue().equals(spec.topicIdHashes().getOrDefault(each.getKey(), each.getValue())));
+    }
+
+    /** Empty for Tailrace's own topics. */
+    String topicIdHash(TopicPartition partition) {
+        return Objects.requireNonNullElse(
+                topicIdHashes.computeIfAbsent(partition.topic(), spec.topicIdHashes()::get), "");
+    }
+
+    /** The committed offsets of those partitions that may be read now. */
+    Map<TopicPartition, OffsetAndMetadata> readableOffsets(
+            KafkaConsumer<?, ?> consumer, Set<TopicPartition> partitions) {
+        Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(partitions, timeout);
+        Map<TopicPartition, OffsetAndMetadata> readable = new HashMap<>();
+        Set<TopicPartition> invalid = new HashSet<>();
+        Set<TopicPartition> added = new HashSet<>();
+        for (TopicPartition partition : partitions) {
+            OffsetAndMetadata offset = committed.get(partition);
+            if (offset == null || SubscriptionOffsets.isFromDeletedTopic(offset, topicIdHash(partition))) {
+                invalid.add(partition);
+            } else {
+                readable.put(partition, offset);
+                if (offset.metadata().equals(SubscriptionOffsets.ADDED)) {
+                    added.add(partition);
+                }
+            }
+        }
+        if (!invalid.isEmpty()) {
+            repair(consumer, new NoOffsetForPartitionException(invalid));
+        }
+        if (!added.isEmpty()) {
+            consumer.endOffsets(added, timeout).forEach((partition, end) -> {
+                if (!barriers.isOpen(partition, end, lower -> consumer.committed(lower, timeout))) {
+                    readable.remove(partition);
+                }
+            });
+        }
+
+        return readable;
+    }
+
+    /** Not the last stable offsets: committed events of a moved key may follow another router's open transaction. */
+    private Map<TopicPartition, Long> highWatermarks(List<TopicPartition> lower) {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            return AdminCalls.listOffsets(admin, lower, OffsetSpec.latest());
+        }
+    }
+
+    /** Moves the client past deleted transaction markers. Returns the new positions; none if records may be gone. */
+    Map<TopicPartition, Long> skipDeletedMarkers(KafkaConsumer<?, ?> consumer, OffsetOutOfRangeException outOfRange) {
+        Map<TopicPartition, Long> positions = new HashMap<>(outOfRange.offsetOutOfRangePartitions());
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            if (!new GroupOffsetInitializer(admin, config, spec.group())
+                    .withTransactional(ExecutorConsumer.isTransactional(config))
+                    .areDeletedMarkers(positions)) {
+                return Map.of();
+            }
+        }
+        LOG.warn(
+                "Retention deleted unread offsets {}: transaction markers, unless this group lagged that far",
+                positions);
+        positions.replaceAll((partition, marker) -> marker + 1);
+        positions.forEach(consumer::seek);
+        return positions;
+    }
+
+    /**
+     * Commits offsets for new partitions of routed topics. Rethrows the error for any other topic.
+     *
+     * @throws io.tailrace.contract.StartRefused if an offset is lost, or records were deleted unread
+     */
+    void repair(KafkaConsumer<?, ?> consumer, InvalidOffsetException invalid) {
+        if (invalid.partitions().stream().map(this::topicIdHash).anyMatch(String::isEmpty)) {
+            throw invalid;
+        }
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            new SubscriptionOffsets(config, spec.group(), admin, offsets -> consumer.commitSync(offsets, timeout))
+                    .ensure(
+                            invalid.partitions().stream()
+                                    .map(TopicPartition::topic)
+                                    .distinct()
+                                    .toList(),
+                            OffsetSpec.earliest());
+        }
+    }
+}

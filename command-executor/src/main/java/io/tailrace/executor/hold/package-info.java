@@ -1,9 +1,0 @@
-/**
- * Pauses and resumes command and event names. A name is paused by an operator, by its circuit breaker, or for lack of a
- * handler. Pauses are stored in the database, so all executors agree and they survive restarts. {@link Holds} is the
- * entry point.
- */
-@NullMarked
-package io.tailrace.executor.hold;
-
-import org.jspecify.annotations.NullMarked;

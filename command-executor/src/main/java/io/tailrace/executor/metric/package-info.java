@@ -1,5 +1,0 @@
-/** Defines all meters of the executor and the fast path. */
-@NullMarked
-package io.tailrace.executor.metric;
-
-import org.jspecify.annotations.NullMarked;

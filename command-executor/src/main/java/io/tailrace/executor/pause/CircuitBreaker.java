@@ -1,0 +1,44 @@
+package io.tailrace.executor.pause;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Counts consecutive "unavailable" results of one command or event name and decides when to pause it. A success resets
+ * the count. An ordinary failure does not, because a dependency that is down may also cause timeouts. Not thread-safe.
+ */
+final class CircuitBreaker {
+
+    static final int OPEN_THRESHOLD = 10;
+
+    /** Several keys must be affected, because a single key may itself be at fault. */
+    static final int MIN_KEYS = 3;
+
+    private int consecutive;
+
+    /** Holds at most {@link #MIN_KEYS} keys. */
+    private final Set<String> keys = new HashSet<>();
+
+    /**
+     * Counts one "unavailable" result.
+     *
+     * @param key the row's ordering key, or its id if it has none
+     * @return whether the breaker opens, which also resets the count
+     */
+    boolean recordUnavailable(String key) {
+        consecutive++;
+        if (keys.size() < MIN_KEYS) {
+            keys.add(key);
+        }
+        if (consecutive < OPEN_THRESHOLD || keys.size() < MIN_KEYS) {
+            return false;
+        }
+        reset();
+        return true;
+    }
+
+    void reset() {
+        consecutive = 0;
+        keys.clear();
+    }
+}

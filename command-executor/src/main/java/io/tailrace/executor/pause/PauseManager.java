@@ -1,0 +1,370 @@
+package io.tailrace.executor.pause;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.executor.claim.PauseTable;
+import io.tailrace.executor.claim.PauseTable.PauseEntry;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks which command or event names are paused, and decides whether a claimed row may run.
+ *
+ * <p>The {@code pause} table is authoritative. It is cached, so rows of other names need no query. A row whose name is
+ * cached as paused rechecks the table in its own transaction.
+ *
+ * <p>Every second a timer refreshes the cache, resumes names whose missing handler this executor has, sends circuit
+ * breaker probes, and dispatches the rows of resumed names. Any number of executors may do so concurrently.
+ * Thread-safe.
+ */
+public final class PauseManager implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PauseManager.class);
+
+    /** Determines how late a worker may notice a pause. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** The number of rows dispatched per transaction. */
+    private static final int DISPATCH_BATCH_SIZE = 1_000;
+
+    private static final Duration MIN_PROBE_DELAY = Duration.ofSeconds(1);
+
+    private static final Duration MAX_PROBE_DELAY = Duration.ofMinutes(5);
+
+    /** The delay after a probe's ordinary failure, which does not show whether the dependency is available. */
+    private static final Duration FAILED_PROBE_DELAY = Duration.ofSeconds(10);
+
+    /** A probe is abandoned if it has no result this long after the handler timeout. */
+    private static final Duration PROBE_LEASE_MARGIN = Duration.ofSeconds(60);
+
+    /** How long a run's outcome stays valid. A concurrent pause reaches the cache within this time. */
+    private static final Duration RECENT_RUN_TTL = Duration.ofSeconds(5);
+
+    private static final int MAX_RECENT_RUNS = 1_000;
+
+    private final DataSource pool;
+    private final PauseTable table;
+    private final Predicate<String> handled;
+    private final ExecutorConfig config;
+    private final String logSubject;
+    private final ScheduledExecutorService timer;
+    private final Map<String, CircuitBreaker> breakers = new HashMap<>();
+
+    /** Names resumed because this executor has their handler. Used only by the timer thread. */
+    private final Map<String, ResumeBackoff> resumeBackoffs = new HashMap<>();
+
+    /** Outcomes of runs that may have been probes, oldest first. Guarded by itself. */
+    private final Map<UUID, RecentRun> recentRuns = new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<UUID, RecentRun> eldest) {
+            return size() > MAX_RECENT_RUNS;
+        }
+    };
+
+    private record RecentRun(String name, boolean success, long atNanos) {}
+
+    private final PauseUpdates updates = new PauseUpdates();
+
+    /** Used only by the timer thread. */
+    private final FailureStreak pollFailures = new FailureStreak();
+
+    private volatile @Nullable Map<String, PauseEntry> cache;
+
+    /**
+     * The cache is loaded by {@link #start} or by the first claim.
+     *
+     * @param handled tests whether this executor has a handler for a name
+     * @param logSubject the subject of log messages, such as "Commands"
+     */
+    public PauseManager(
+            DataSource pool,
+            PauseTable table,
+            Predicate<String> handled,
+            ExecutorConfig config,
+            ExecutorMetrics metrics,
+            String logSubject) {
+        this.pool = pool;
+        this.table = table;
+        this.handled = handled;
+        this.config = config;
+        this.logSubject = logSubject;
+        this.timer = Daemons.timer("tailrace-executor-holds", 1);
+        for (PauseKind kind : PauseKind.values()) {
+            metrics.registerPausedNames(kind.text(), () -> count(kind));
+        }
+    }
+
+    public void start() {
+        timer.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Whether a claimed row may run. */
+    public enum Verdict {
+        RUN,
+        /** The row runs, and a success resumes its name. */
+        PROBE,
+        /** The row waits until its name is resumed. */
+        PAUSED,
+        /** The row waits for an executor that has its handler. */
+        MISSING,
+        /** The row has no handler and must not wait. */
+        UNHANDLED
+    }
+
+    public Verdict check(Connection connection, String name, UUID id, boolean hasHandler) throws SQLException {
+        boolean runnable = hasHandler && !config.switchedOff().containsKey(name);
+        Map<String, PauseEntry> names = cache;
+        if (names == null) {
+            // A row may arrive before the first poll.
+            names = updateCache(table.readAll(connection));
+        }
+        PauseEntry pause =
+                table.isPaused(names, name) ? table.find(connection, name).orElse(null) : null;
+        if (pause == null || pause.kind() == PauseKind.MISSING) {
+            return runnable ? Verdict.RUN : mayWait(name) ? Verdict.MISSING : Verdict.UNHANDLED;
+        }
+        return pause.kind() == PauseKind.BROKEN && runnable && id.equals(pause.probe())
+                ? Verdict.PROBE
+                : Verdict.PAUSED;
+    }
+
+    /** Pauses a name that has no handler, in the transaction of a claim. */
+    public void pauseForMissingHandler(Connection connection, String name) throws SQLException {
+        Map<String, PauseEntry> names = cache;
+        if (names == null || !names.containsKey(name)) {
+            table.pause(connection, name, PauseKind.MISSING, describeMissingHandler(name), null);
+        }
+    }
+
+    /** Explains whether the name's handler is missing or switched off. */
+    public String describeMissingHandler(String name) {
+        String off = config.switchedOff().get(name);
+        return off == null
+                ? "no handler is registered for " + name
+                : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
+    }
+
+    /** A handler reported an unavailable dependency. For a row without a key, {@code key} is its id. */
+    public void onUnavailable(String name, String key, String reason, Duration retryAfter, boolean probe) {
+        Duration probeDelay = clampProbeDelay(retryAfter);
+        if (probe) {
+            enqueue(connection -> table.postponeProbe(connection, name, probeDelay));
+        } else if (recordUnavailable(name, key)) {
+            enqueue(connection -> {
+                if (table.pause(connection, name, PauseKind.BROKEN, reason, probeDelay)) {
+                    LOG.warn(
+                            "{} with this name are paused until a probe succeeds; a dependency is unavailable: name={} because={}, {}"
+                                    + " times in a row",
+                            logSubject,
+                            SafeText.of(name),
+                            SafeText.singleLine(reason),
+                            CircuitBreaker.OPEN_THRESHOLD);
+                }
+            });
+        }
+    }
+
+    public void onSuccess(String name, boolean probe) {
+        synchronized (breakers) {
+            CircuitBreaker breaker = breakers.get(name);
+            if (breaker != null) {
+                breaker.reset();
+            }
+        }
+        if (probe) {
+            enqueue(connection -> closeBreaker(connection, name));
+        }
+    }
+
+    private void closeBreaker(Connection connection, String name) throws SQLException {
+        if (table.resume(connection, name, PauseKind.BROKEN)) {
+            LOG.info("{} with this name are resumed after a successful probe: name={}", logSubject, SafeText.of(name));
+        }
+    }
+
+    /** A probe failed for another reason than an unavailable dependency. */
+    public void onProbeFailure(String name) {
+        enqueue(connection -> table.postponeProbe(connection, name, FAILED_PROBE_DELAY));
+    }
+
+    /** A row ran after waiting. It may be the probe of a pause that this executor has not read yet. */
+    public void recordRun(String name, UUID id, boolean success) {
+        RecentRun now = new RecentRun(name, success, System.nanoTime());
+        synchronized (recentRuns) {
+            recentRuns.remove(id);
+            recentRuns.put(id, now);
+        }
+    }
+
+    /** Waits up to a second for pending updates to be written. */
+    @Override
+    public void close() {
+        timer.shutdown();
+        try {
+            timer.awaitTermination(1, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        timer.shutdownNow();
+    }
+
+    private boolean hasEnabledHandler(String name) {
+        return handled.test(name) && !config.switchedOff().containsKey(name);
+    }
+
+    private boolean mayWait(String name) {
+        return config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
+                || config.switchedOff().containsKey(name);
+    }
+
+    private int count(PauseKind kind) {
+        Map<String, PauseEntry> names = cache;
+        return names == null
+                ? 0
+                : (int) names.values().stream()
+                        .filter(pause -> pause.kind() == kind)
+                        .count();
+    }
+
+    /** Called only for names with a handler, which bounds the number of breakers. */
+    private boolean recordUnavailable(String name, String key) {
+        synchronized (breakers) {
+            return breakers.computeIfAbsent(name, any -> new CircuitBreaker()).recordUnavailable(key);
+        }
+    }
+
+    private static Duration clampProbeDelay(Duration wait) {
+        return wait.compareTo(MIN_PROBE_DELAY) < 0
+                ? MIN_PROBE_DELAY
+                : wait.compareTo(MAX_PROBE_DELAY) > 0 ? MAX_PROBE_DELAY : wait;
+    }
+
+    private void enqueue(PauseUpdates.Update update) {
+        updates.add(update);
+        timer.execute(this::poll);
+    }
+
+    private void poll() {
+        Connection connection;
+        try {
+            connection = pool.getConnection();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("No connection to poll paused names; will retry", e);
+            return;
+        }
+        try (connection) {
+            reconcile(connection);
+            if (pollFailures.recordSuccess()) {
+                LOG.info("{}: polling of paused names has recovered", logSubject);
+            }
+        } catch (SQLException | RuntimeException failed) {
+            if (!timer.isShutdown() && pollFailures.recordFailure(failed)) {
+                LOG.warn(
+                        "{}: polling of paused names failed, so rows of resumed names are not dispatched; retrying every {} s: {}",
+                        logSubject,
+                        POLL_INTERVAL.toSeconds(),
+                        failed.getMessage(),
+                        failed);
+            } else {
+                LOG.debug("Failed to poll paused names; will retry", failed);
+            }
+        }
+    }
+
+    /** A failure needs no recovery, because the next poll repeats every step. */
+    private void reconcile(Connection connection) throws SQLException {
+        updates.write(connection);
+        Map<String, PauseEntry> names = updateCache(table.readAll(connection));
+        connection.commit();
+        boolean subscriptionPaused = table.isSubscriptionPaused(names);
+        for (Map.Entry<String, PauseEntry> name : names.entrySet()) {
+            resumeOrProbe(connection, name.getKey(), name.getValue(), subscriptionPaused);
+        }
+        int dispatched;
+        do {
+            dispatched = table.dispatchResumed(connection, DISPATCH_BATCH_SIZE);
+            connection.commit();
+        } while (dispatched == DISPATCH_BATCH_SIZE && !timer.isShutdown());
+    }
+
+    /** @param subscriptionPaused if true, no probe is sent because it could not run */
+    private void resumeOrProbe(Connection connection, String name, PauseEntry pause, boolean subscriptionPaused)
+            throws SQLException {
+        if (pause.kind() == PauseKind.MISSING && hasEnabledHandler(name)) {
+            resumeWithBackoff(connection, name);
+        } else if (pause.kind() == PauseKind.BROKEN && pause.probe() != null) {
+            applyEarlyProbe(connection, name, pause.probe());
+        }
+        if (pause.kind() == PauseKind.BROKEN && pause.probeDue() && !subscriptionPaused && hasEnabledHandler(name)) {
+            Optional<UUID> probe =
+                    table.probe(connection, name, config.handlerTimeout().plus(PROBE_LEASE_MARGIN));
+            probe.ifPresent(
+                    id -> LOG.debug("Dispatched a circuit breaker probe: name={} rowId={}", SafeText.of(name), id));
+        }
+        connection.commit();
+    }
+
+    /** Applies the outcome of a probe that ran before this executor knew of the open circuit breaker. */
+    private void applyEarlyProbe(Connection connection, String name, UUID probe) throws SQLException {
+        RecentRun run;
+        synchronized (recentRuns) {
+            run = recentRuns.remove(probe);
+        }
+        if (run == null || !run.name().equals(name) || System.nanoTime() - run.atNanos() > RECENT_RUN_TTL.toNanos()) {
+            return;
+        }
+        if (run.success()) {
+            closeBreaker(connection, name);
+        } else {
+            table.postponeProbe(connection, name, FAILED_PROBE_DELAY);
+        }
+    }
+
+    private void resumeWithBackoff(Connection connection, String name) throws SQLException {
+        long now = System.nanoTime();
+        ResumeBackoff before = resumeBackoffs.get(name);
+        if ((before == null || before.hasElapsed(now)) && table.resume(connection, name, PauseKind.MISSING)) {
+            resumeBackoffs.put(name, before == null ? ResumeBackoff.first(now) : before.next(now));
+            LOG.info("{} that waited for a handler are resumed: name={}", logSubject, SafeText.of(name));
+        }
+    }
+
+    /** Replaces the cache, and logs the names that were paused or resumed. */
+    private synchronized Map<String, PauseEntry> updateCache(Map<String, PauseEntry> now) {
+        Map<String, PauseEntry> before = cache == null ? Map.of() : cache;
+        now.forEach((name, pause) -> {
+            PauseEntry previous = before.get(name);
+            if (previous == null || previous.kind() != pause.kind()) {
+                LOG.info(
+                        "{} with this name are paused: name={} because={}",
+                        logSubject,
+                        SafeText.of(name),
+                        pause.kind());
+            }
+        });
+        Set<String> resumed = new HashSet<>(before.keySet());
+        resumed.removeAll(now.keySet());
+        resumed.forEach(
+                name -> LOG.info("{} with this name are no longer paused: name={}", logSubject, SafeText.of(name)));
+        cache = Map.copyOf(now);
+        return now;
+    }
+}

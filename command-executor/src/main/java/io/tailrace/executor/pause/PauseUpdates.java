@@ -1,0 +1,81 @@
+package io.tailrace.executor.pause;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Pending writes to the {@code pause} table, in order. Any thread may add; one thread writes. */
+final class PauseUpdates {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PauseUpdates.class);
+
+    /** An update is dropped after this many failures. The workers then detect its cause again. */
+    private static final int MAX_TRIES = 10;
+
+    /** Guarded by itself. */
+    private final Queue<Update> pending = new ArrayDeque<>();
+
+    /** Failures of the first pending update. Used only by the writing thread. */
+    private int failures;
+
+    interface Update {
+        void write(Connection connection) throws SQLException;
+    }
+
+    void add(Update update) {
+        synchronized (pending) {
+            pending.add(update);
+        }
+    }
+
+    /** Writes each update in its own transaction. Stops at the first failure, which the next call retries. */
+    void write(Connection connection) throws SQLException {
+        for (Update update = peek(); update != null; update = peek()) {
+            try {
+                update.write(connection);
+                connection.commit();
+            } catch (SQLException | RuntimeException error) {
+                rollback(connection, error);
+                if (!shouldDrop(error)) {
+                    return;
+                }
+            }
+            failures = 0;
+            synchronized (pending) {
+                pending.remove();
+            }
+        }
+    }
+
+    /** Throws if the connection is lost, so that the failure does not count against the update. */
+    private static void rollback(Connection connection, Exception error) throws SQLException {
+        try {
+            connection.rollback();
+        } catch (SQLException e) {
+            throw new SQLException(e.getMessage(), e.getSQLState(), error);
+        }
+    }
+
+    /** Counts a failure. An update that always fails must not block later ones. */
+    private boolean shouldDrop(Exception error) {
+        failures++;
+        if (failures < MAX_TRIES) {
+            LOG.debug("Failed to update the pause table; will retry", error);
+            return false;
+        }
+        LOG.warn(
+                "A change to a paused name cannot be stored in the pause table; it is detected again from the name's next rows",
+                error);
+        return true;
+    }
+
+    private @Nullable Update peek() {
+        synchronized (pending) {
+            return pending.peek();
+        }
+    }
+}

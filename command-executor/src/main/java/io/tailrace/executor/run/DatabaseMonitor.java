@@ -1,0 +1,213 @@
+package io.tailrace.executor.run;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Health.State;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.consumer.KeyedWorkerPool;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.postgres.ConnectFailure;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pauses the workers while the source database is unusable, and probes it until it recovers. An outage therefore causes
+ * one wait instead of a failure for every row. The workers stay paused until the first check succeeds. Thread-safe.
+ */
+public final class DatabaseMonitor implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseMonitor.class);
+
+    private static final Duration MIN_PROBE_INTERVAL = Duration.ofMillis(100);
+
+    private static final Duration MAX_PROBE_INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration LOGIN_CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private static final String READ_ONLY = "25006";
+
+    private final String source;
+    private final DataSource pool;
+    private final RowTable table;
+    private final KeyedWorkerPool queues;
+    private final ExecutorMetrics metrics;
+    private final ScheduledThreadPoolExecutor prober;
+    private Health health = new Health(State.STARTING, "the database has not been checked yet");
+
+    /**
+     * Pauses the queues immediately.
+     *
+     * @param source the source's name, for log messages
+     */
+    public DatabaseMonitor(
+            String source, DataSource pool, RowTable table, KeyedWorkerPool queues, ExecutorMetrics metrics) {
+        this.source = source;
+        this.pool = pool;
+        this.table = table;
+        this.queues = queues;
+        this.metrics = metrics;
+        this.prober = Daemons.timer("tailrace-executor-prober", 1);
+        queues.pause();
+    }
+
+    /**
+     * Runs the first check. An unreachable database is retried in the background.
+     *
+     * @throws StartRefused if the database is reachable but does not meet the executor's requirements
+     */
+    public void start() {
+        var unused = prober.scheduleWithFixedDelay(
+                this::checkLogin,
+                LOGIN_CHECK_INTERVAL.toMillis(),
+                LOGIN_CHECK_INTERVAL.toMillis(),
+                TimeUnit.MILLISECONDS);
+        try {
+            List<String> problems = checkRequirements();
+            if (!problems.isEmpty()) {
+                setState(State.FAILED, String.join("; ", problems));
+                throw new StartRefused(problems);
+            }
+            setState(State.READY, "");
+        } catch (SQLException e) {
+            markDown(e);
+        }
+    }
+
+    /** Pauses the workers and starts probing after a connection failure. */
+    void markDown(SQLException cause) {
+        if (setState(State.WAITING, describe(cause))) {
+            scheduleProbe(MIN_PROBE_INTERVAL);
+        }
+    }
+
+    /**
+     * Checks on another connection whether a statement failed because of an outage or an unmet requirement. If so,
+     * pauses the workers and returns true.
+     */
+    boolean confirmOutage(SQLException statementError) {
+        if (!health().isReady()) {
+            return true;
+        }
+        if (READ_ONLY.equals(statementError.getSQLState())) {
+            replaceConnections();
+        }
+        try {
+            List<String> problems = checkRequirements();
+            if (!problems.isEmpty() && setState(State.WAITING, String.join("; ", problems))) {
+                scheduleProbe(MAX_PROBE_INTERVAL);
+            }
+            return !problems.isEmpty();
+        } catch (SQLException e) {
+            // Report the original error, because the pool's error does not name the cause.
+            markDown(statementError);
+            return true;
+        }
+    }
+
+    /** An idle executor would otherwise stay ready after its login was revoked. */
+    private void checkLogin() {
+        try {
+            if (health().isReady()) {
+                pool.getConnection().close();
+            }
+        } catch (SQLException e) {
+            ConnectFailure.findIn(e).filter(ConnectFailure::needsOperator).ifPresent(this::markDown);
+        }
+    }
+
+    /** Prefers the login failure, because the pool's error does not name the cause. */
+    private static String describe(SQLException error) {
+        Optional<ConnectFailure> login = ConnectFailure.findIn(error);
+        String message = SafeText.singleLine(String.valueOf((login.isPresent() ? login.get() : error).getMessage()));
+        return login.filter(ConnectFailure::needsOperator).isPresent() ? message : "the database is down: " + message;
+    }
+
+    /** After a switchover the host name resolves to the new primary, but pooled connections still reach the old one. */
+    private void replaceConnections() {
+        HikariPoolMXBean connections = pool instanceof HikariDataSource hikari ? hikari.getHikariPoolMXBean() : null;
+        if (connections != null) {
+            connections.softEvictConnections();
+        }
+    }
+
+    public synchronized Health health() {
+        return health;
+    }
+
+    @Override
+    public void close() {
+        prober.shutdownNow();
+    }
+
+    private List<String> checkRequirements() throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            List<String> problems = table.checkRequirements(connection);
+            connection.rollback();
+            return problems;
+        } catch (SQLException e) {
+            if (READ_ONLY.equals(e.getSQLState())) {
+                replaceConnections();
+            }
+            throw e;
+        }
+    }
+
+    private void probe(Duration wait) {
+        try {
+            List<String> problems = checkRequirements();
+            if (problems.isEmpty()) {
+                setState(State.READY, "");
+            } else {
+                // The database is back but fails a requirement. An operator can repair that without a restart.
+                setState(State.WAITING, String.join("; ", problems));
+                scheduleProbe(MAX_PROBE_INTERVAL);
+            }
+        } catch (SQLException | RuntimeException e) {
+            ConnectFailure.findIn(e).ifPresent(failure -> {
+                if (failure.needsOperator() && !describe(failure).equals(health().detail())) {
+                    LOG.warn("The database refuses the executor: source={} {}", source, describe(failure));
+                }
+                setState(State.WAITING, describe(failure));
+            });
+            Duration next = wait.multipliedBy(2);
+            scheduleProbe(next.compareTo(MAX_PROBE_INTERVAL) > 0 ? MAX_PROBE_INTERVAL : next);
+        }
+    }
+
+    private void scheduleProbe(Duration wait) {
+        prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Makes every state change. Returns false if the state is unchanged. */
+    private synchronized boolean setState(State state, String detail) {
+        boolean changed = health.state() != state;
+        health = new Health(state, detail);
+        if (!changed) {
+            return false;
+        }
+        metrics.setSourceDown(state != State.READY);
+        if (state == State.READY) {
+            LOG.info("Database is available; handlers can run: source={}", source);
+            queues.resume();
+        } else {
+            LOG.warn(
+                    "Handlers are paused until the database is usable; no attempt is used: source={} {}",
+                    source,
+                    detail);
+            queues.pause();
+        }
+        return true;
+    }
+}

@@ -1,0 +1,204 @@
+package io.tailrace.executor.run;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.client.Commands;
+import io.tailrace.client.Outbox;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.EventContent;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.PayloadUnreadable;
+import java.sql.Connection;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The context passed to a handler for one command or event. Confined to the handler's thread. */
+class HandlerContext implements CommandContext {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final UUID id;
+    private final ClaimedRow row;
+    private final @Nullable EventContent event;
+    private final @Nullable Connection connection;
+    private final ChannelSettings settings;
+    private final CommandHandler handler;
+
+    private @Nullable TailraceClient client;
+
+    /** Avoids parsing the payload twice, for the payload check and for the handler. */
+    private @Nullable Object cachedPayload;
+
+    /** The settings shared by all runs of a channel. */
+    record ChannelSettings(SourceConfig source, OutboxMode outboxMode, String channel, PayloadReader reader) {}
+
+    static HandlerContext of(
+            Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
+        return claim.request().event() == null
+                ? new HandlerContext(claim, guarded, handler, settings)
+                : new EventHandlerContext(claim, guarded, handler, settings);
+    }
+
+    private HandlerContext(
+            Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
+        this.id = claim.request().id();
+        this.row = claim.requireRow();
+        this.event = claim.request().event();
+        this.connection = guarded;
+        this.handler = handler;
+        this.settings = settings;
+    }
+
+    @Override
+    public UUID id() {
+        return id;
+    }
+
+    @Override
+    public String source() {
+        return settings.source().name();
+    }
+
+    @Override
+    public Connection connection() {
+        if (connection == null) {
+            throw new IllegalStateException(
+                    ("%s is external and has no connection; use a plain CommandHandler to write in the command's transaction")
+                            .formatted(handler.getClass().getName()));
+        }
+        return connection;
+    }
+
+    @Override
+    public Outbox outbox() {
+        return client().outbox();
+    }
+
+    @Override
+    public Commands commands() {
+        return client().commands();
+    }
+
+    /** Each run has its own client, so that one row's origin cannot leak into the next. */
+    private TailraceClient client() {
+        TailraceClient current = client;
+        if (current == null) {
+            current = TailraceClient.builder()
+                    .tables(settings.source().tables())
+                    .outboxMode(settings.outboxMode())
+                    .origin(this::childOrigin)
+                    .build();
+            client = current;
+        }
+        return current;
+    }
+
+    @Override
+    public String name() {
+        return row.name();
+    }
+
+    @Override
+    public int version() {
+        return settings.reader().version(row, eventVersion(), handler);
+    }
+
+    @Override
+    public Optional<String> orderingKey() {
+        return Optional.ofNullable(row.orderingKey());
+    }
+
+    @Override
+    public Optional<Bytes> payload() {
+        return Optional.ofNullable(row.payload());
+    }
+
+    @Override
+    public String contentType() {
+        return row.contentType();
+    }
+
+    @Override
+    public <T> T payloadAs(Class<T> type) throws PayloadUnreadable {
+        Object cached = cachedPayload;
+        if (cached != null && cached.getClass() == type) {
+            return type.cast(cached);
+        }
+        T value = settings.reader().read(row, eventVersion(), handler, type);
+        cachedPayload = value;
+        return value;
+    }
+
+    @Override
+    public Map<String, String> headers() {
+        String json = row.headersJson();
+        if (json == null) {
+            return Map.of();
+        }
+        try {
+            return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
+        } catch (JsonProcessingException e) {
+            // The router rejects such a row as malformed, but an operator may replay it unchanged.
+            throw new IllegalStateException("the headers of row " + id + " are not an object of strings", e);
+        }
+    }
+
+    @Override
+    public Origin origin() {
+        return row.origin();
+    }
+
+    private OptionalInt eventVersion() {
+        return event == null ? OptionalInt.empty() : OptionalInt.of(event.version());
+    }
+
+    private Origin childOrigin() {
+        return row.origin().causedBy(id);
+    }
+
+    @Override
+    public int attempt() {
+        return row.progress().attempts() + 1;
+    }
+
+    private static final class EventHandlerContext extends HandlerContext implements EventContext {
+
+        private final EventContent content;
+        private final String subscription;
+
+        EventHandlerContext(
+                Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
+            super(claim, guarded, handler, settings);
+            this.content = claim.request().requireEvent();
+            this.subscription = settings.channel();
+        }
+
+        @Override
+        public String subscription() {
+            return subscription;
+        }
+
+        @Override
+        public Instant committedAt() {
+            return Instant.ofEpochMilli(content.raw().committedMillis());
+        }
+
+        @Override
+        public boolean isReplay() {
+            return content.replay();
+        }
+    }
+}

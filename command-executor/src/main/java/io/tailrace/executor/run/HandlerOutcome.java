@@ -1,0 +1,32 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.executor.handler.Result;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The raw outcome of one handler call: its result or exception, and whether it was aborted.
+ *
+ * @param result null if the call threw
+ * @param thrown null if the call returned
+ * @param started whether the handler or an interceptor was entered and may have written data
+ * @param interruptedExternally whether code other than the {@link HandlerWatchdog} interrupted the thread
+ */
+record HandlerOutcome(
+        @Nullable Result result,
+        @Nullable Throwable thrown,
+        HandlerWatchdog.AbortReason abortReason,
+        boolean started,
+        boolean interruptedExternally) {
+
+    HandlerOutcome(
+            @Nullable Result result,
+            @Nullable Throwable thrown,
+            HandlerWatchdog.AbortReason abortReason,
+            boolean started) {
+        this(result, thrown, abortReason, started, false);
+    }
+
+    boolean isSuccess() {
+        return result instanceof Result.Success && thrown == null && abortReason == HandlerWatchdog.AbortReason.NONE;
+    }
+}

@@ -1,0 +1,205 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.SafeText;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Aborts handlers on timeout or shutdown by interrupting their thread and cancelling their SQL statement. If a handler
+ * ignores that, the server ends its transaction five seconds later. Its thread stays busy and is reported as stuck.
+ * Thread-safe.
+ */
+public final class HandlerWatchdog implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerWatchdog.class);
+
+    /** A handler that is still running this long after its timeout counts as stuck. */
+    private static final Duration STUCK_THRESHOLD = Duration.ofSeconds(10);
+
+    private final Set<WatchedRun> activeRuns = ConcurrentHashMap.newKeySet();
+
+    /** Two threads, because a cancel may have to wait for the server. */
+    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-guard", 2);
+
+    /** Separate from the timer, so that a slow lease renewal cannot delay a timeout. Its threads start on demand. */
+    private final ScheduledThreadPoolExecutor renewals = Daemons.timer("tailrace-executor-lease", 2);
+
+    private volatile boolean stopped;
+
+    /** The reason why a run was aborted, if it was. */
+    enum AbortReason {
+        NONE,
+        TIMEOUT,
+        STOP,
+        /** The lease was lost, so another worker may have the row. */
+        FENCED
+    }
+
+    /**
+     * Watches the calling thread until {@link WatchedRun#finish}.
+     *
+     * @param connection the connection whose statement an abort cancels; null for an external handler
+     */
+    WatchedRun watch(@Nullable Connection connection, Duration timeout, UUID rowId, String name) {
+        WatchedRun run = new WatchedRun(Thread.currentThread(), connection, rowId, name);
+        activeRuns.add(run);
+        run.timeoutTask =
+                timer.schedule(() -> run.abort(AbortReason.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
+        // Checked after registering the run, so that a concurrent stopAll() cannot miss it.
+        if (stopped || timer.isShutdown()) {
+            run.abort(AbortReason.STOP);
+        }
+        return run;
+    }
+
+    /** Repeats a lease renewal until it is cancelled or throws. */
+    Future<?> scheduleRenewal(Duration interval, Runnable renewal) {
+        return renewals.scheduleWithFixedDelay(
+                renewal, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the number of handlers that ignore their timeout. Each occupies a worker. */
+    public int stuckCount() {
+        return stuckRuns().size();
+    }
+
+    /**
+     * Ready unless a handler is stuck. A stuck handler blocks its key and its worker until it returns or the process
+     * restarts.
+     */
+    public Health health() {
+        List<WatchedRun> runs = stuckRuns();
+        return runs.isEmpty()
+                ? Health.ready()
+                : new Health(
+                        Health.State.WAITING,
+                        "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
+                                .formatted(
+                                        runs.get(0).rowId,
+                                        runs.get(0).name,
+                                        runs.size() == 1 ? "" : ", and %d more".formatted(runs.size() - 1)));
+    }
+
+    private List<WatchedRun> stuckRuns() {
+        return activeRuns.stream().filter(WatchedRun::isStuck).toList();
+    }
+
+    /** Aborts all current runs and any that start later. */
+    public void stopAll() {
+        stopped = true;
+        activeRuns.forEach(run -> run.abort(AbortReason.STOP));
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        renewals.shutdownNow();
+    }
+
+    /** A running handler that can be aborted. */
+    final class WatchedRun {
+
+        private final Thread thread;
+        private final @Nullable Connection connection;
+        private final UUID rowId;
+        private final String name;
+        private volatile @Nullable Future<?> timeoutTask;
+        private boolean finished;
+
+        /** Written under the lock but read without it, because a hanging cancel holds the lock. */
+        private volatile boolean stuck;
+
+        private AbortReason abortReason = AbortReason.NONE;
+
+        /** Whether other code interrupted the thread and the handler left the interrupt status set. */
+        private boolean interruptedExternally;
+
+        private WatchedRun(Thread thread, @Nullable Connection connection, UUID rowId, String name) {
+            this.thread = thread;
+            this.connection = connection;
+            this.rowId = rowId;
+            this.name = SafeText.of(name);
+        }
+
+        /** Aborts the run because its lease is lost. */
+        void fence() {
+            abort(AbortReason.FENCED);
+        }
+
+        private synchronized void abort(AbortReason reason) {
+            if (finished || abortReason != AbortReason.NONE) {
+                return;
+            }
+            abortReason = reason;
+            thread.interrupt();
+            if (reason == AbortReason.TIMEOUT) {
+                timeoutTask = timer.schedule(this::markStuck, STUCK_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS);
+            }
+            if (connection == null) {
+                return;
+            }
+            try {
+                // Under the lock, so that finish() waits for the cancel and it cannot hit the executor's next
+                // statement.
+                connection.unwrap(PGConnection.class).cancelQuery();
+            } catch (SQLException e) {
+                LOG.debug("Cancel did not reach the server", e);
+            }
+        }
+
+        private synchronized void markStuck() {
+            if (finished) {
+                return;
+            }
+            stuck = true;
+            LOG.warn(
+                    "A handler is still running {} s after its timeout and ignores the interrupt; its worker and its key are "
+                            + "blocked until it returns: rowId={} name={}",
+                    STUCK_THRESHOLD.toSeconds(),
+                    rowId,
+                    name);
+        }
+
+        boolean isStuck() {
+            return stuck;
+        }
+
+        /** Stops watching and returns the abort reason. This run no longer interrupts the thread afterwards. */
+        AbortReason finish() {
+            activeRuns.remove(this);
+            Future<?> pending = timeoutTask;
+            if (pending != null) {
+                pending.cancel(false);
+            }
+            synchronized (this) {
+                finished = true;
+                if (stuck) {
+                    stuck = false;
+                    LOG.info("A handler that ignored its timeout has returned: rowId={} name={}", rowId, name);
+                }
+                // Clear the interrupt status, so that it cannot affect the thread's next work.
+                interruptedExternally = Thread.interrupted() && abortReason == AbortReason.NONE;
+                return abortReason;
+            }
+        }
+
+        /** Valid after {@link #finish}. An interrupt from other code should be passed on to the thread's owner. */
+        synchronized boolean isInterruptedExternally() {
+            return interruptedExternally;
+        }
+    }
+}

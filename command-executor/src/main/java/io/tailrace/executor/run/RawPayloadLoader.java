@@ -1,0 +1,93 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.EventContent.RawMetadata;
+import io.tailrace.executor.claim.EventHeaders;
+import io.tailrace.executor.run.ChannelHandlers.LoadFailure;
+import io.tailrace.executor.run.ChannelHandlers.LoadResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads an event's payload from the raw topic when a redelivered record omits it. This is rare, so each call opens its
+ * own consumer. Thread-safe.
+ */
+public final class RawPayloadLoader {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RawPayloadLoader.class);
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    /** Kept short, because the row stays locked during the read. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(3);
+
+    private final KafkaConfig kafka;
+    private final String topic;
+
+    public RawPayloadLoader(KafkaConfig kafka, String topic) {
+        this.kafka = kafka;
+        this.topic = topic;
+    }
+
+    public LoadResult read(Claim claim) {
+        RawMetadata raw = Objects.requireNonNull(claim.request().event()).raw();
+        TopicPartition partition = new TopicPartition(topic, raw.partition());
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
+        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1);
+        settings.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis()));
+        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis() / 2));
+        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
+            consumer.assign(List.of(partition));
+            long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
+            consumer.seek(partition, raw.offset());
+            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+            while (raw.offset() < end && System.nanoTime() - deadline < 0) {
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
+                    return extractPayload(record, raw, claim);
+                }
+            }
+            return raw.offset() < end
+                    ? new LoadResult(claim, LoadFailure.UNREACHABLE)
+                    : new LoadResult(claim, LoadFailure.GONE);
+        } catch (OffsetOutOfRangeException e) {
+            LOG.debug("Raw event is no longer retained: {}@{}", partition, raw.offset(), e);
+            return new LoadResult(claim, LoadFailure.GONE);
+        } catch (KafkaException outOfReach) {
+            LOG.debug("Failed to read raw event: {}@{}", partition, raw.offset(), outOfReach);
+            return new LoadResult(claim, LoadFailure.UNREACHABLE);
+        }
+    }
+
+    /** Checks the event id, because a recreated topic has a different record at the same offset. */
+    private static LoadResult extractPayload(ConsumerRecord<byte[], byte[]> record, RawMetadata raw, Claim claim) {
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        boolean sameEvent = record.offset() == raw.offset()
+                && headers.text(HeaderName.CE_ID)
+                        .filter(claim.id().toString()::equals)
+                        .isPresent();
+        boolean isOmitted =
+                headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();
+        return sameEvent && !isOmitted
+                ? LoadResult.of(claim.withPayload(
+                        record.value() == null ? null : Bytes.of(record.value()), EventHeaders.toJson(headers)))
+                : new LoadResult(claim, LoadFailure.GONE);
+    }
+}

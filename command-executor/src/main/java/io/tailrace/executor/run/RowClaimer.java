@@ -1,0 +1,124 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Claims a due row and decides whether its handler runs. Thread-safe. */
+record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostics diagnostics) {
+
+    private static final RowDecision REPORT = new RowDecision.Report();
+
+    private static final RowDecision TAKE_PLACE =
+            new RowDecision.Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
+
+    private static final RowDecision AWAIT_PEER = new RowDecision.Wait(
+            0,
+            RetryTime.after(Duration.ofSeconds(1)),
+            ErrorDetails.of(
+                    "HandlerElsewhere",
+                    "cannot forward the command: the executors that may have its handler own no known partition; if this "
+                            + "persists, run fewer executors"),
+            Outcome.UNAVAILABLE);
+
+    /** A claim in an open transaction, and the next action for its row. */
+    record Claimed(Claim claim, RowDecision decision) {}
+
+    Claimed claim(Connection connection, RowTask task) throws SQLException {
+        Claim claim = suspects.claim(connection, task);
+        diagnostics.onClaim(connection, task, claim.verdict());
+        RowDecision withoutRun = switch (claim.verdict()) {
+            case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
+            case EXPIRED -> FailurePolicy.leaseExpired(facts(task, claim));
+            case RUN -> earlierDecision(task, claim);
+        };
+        if (withoutRun != null) {
+            return new Claimed(claim, withoutRun);
+        }
+        ChannelHandlers.LoadResult loaded = channel.handling().loadPayload(claim);
+        if (loaded.failure() != null) {
+            return new Claimed(claim, FailurePolicy.payloadMissing(loaded.failure(), facts(task, claim)));
+        }
+        claim = loaded.claim();
+        RowDecision decision = findHandler(connection, task, claim);
+        // For an external handler the lease counts the attempt after a crash.
+        if (decision instanceof RowDecision.RunHandler run
+                && !(run.handler() instanceof ExternalHandler)
+                && suspects.needsProvisionalFailure(task)) {
+            suspects.commitProvisionalFailure(
+                    connection, task, claim, FailurePolicy.provisionalFailure(facts(task, claim)));
+            return claim(connection, task);
+        }
+        return new Claimed(claim, decision);
+    }
+
+    /** The decision that the router or an earlier run has already made, if any. */
+    private @Nullable RowDecision earlierDecision(RowTask task, Claim claim) {
+        if (task.record().row().rejected()) {
+            return FailurePolicy.rejectedByRouter(
+                    task.record().headers(), facts(task, claim).mask());
+        }
+        RowDecision unstamped = ClaimState.of(task).unstamped;
+        if (unstamped != null) {
+            return unstamped;
+        }
+        return suspects.crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.crashedInLastAttempt() : null;
+    }
+
+    private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
+        Optional<CommandHandler> handler = channel.handling().findHandler(claim);
+        Optional<PeerExecutors.Target> peer = handler.isPresent()
+                ? Optional.empty()
+                : channel.handling().peers().nextTarget(task.record());
+        if (peer.isPresent()) {
+            return forward(task, claim, peer.get());
+        }
+        return switch (channel.pauses().check(connection, claim.name(), claim.id(), handler.isPresent())) {
+            case RUN -> new RowDecision.RunHandler(handler.orElseThrow(), false);
+            case PROBE -> new RowDecision.RunHandler(handler.orElseThrow(), true);
+            case PAUSED -> new RowDecision.Pause(claim.name(), null);
+            case MISSING -> withoutHandler(connection, task, claim, true);
+            case UNHANDLED -> withoutHandler(connection, task, claim, false);
+        };
+    }
+
+    /**
+     * The command first gets a place and passes through its lane. That blocks its key, and the router dispatches it
+     * again if no executor replies. The claim fences a duplicate.
+     */
+    private static RowDecision forward(RowTask task, Claim claim, PeerExecutors.Target peer) {
+        if (!task.record().isFromLane() || claim.requireRow().progress().place() == null) {
+            return TAKE_PLACE;
+        }
+        return peer.partition() == null ? AWAIT_PEER : new RowDecision.Forward(peer.partition(), peer.forwardedBy());
+    }
+
+    /** @param wait whether the row waits for a deployment that has its handler */
+    private RowDecision withoutHandler(Connection connection, RowTask task, Claim claim, boolean wait)
+            throws SQLException {
+        channel.metrics().recordMissingHandler();
+        if (claim.request().event() != null && !wait) {
+            return FailurePolicy.eventHandlerMissing(facts(task, claim));
+        }
+        RowDecision decision = FailurePolicy.handlerMissing(
+                claim.requireRow(), wait, channel.pauses().describeMissingHandler(claim.name()));
+        if (decision instanceof RowDecision.Pause) {
+            // Commits with the stamp.
+            channel.pauses().pauseForMissingHandler(connection, claim.name());
+        }
+        return decision;
+    }
+
+    private FailurePolicy.Inputs facts(RowTask task, Claim claim) {
+        return channel.rules().decisionInputs(claim, ClaimState.of(task).conflicts);
+    }
+}

@@ -1,0 +1,73 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.reply.ReplyFactory;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** The next action for a claimed row. */
+sealed interface RowDecision {
+
+    /** The error to record, if any. */
+    default @Nullable ErrorDetails trail() {
+        return null;
+    }
+
+    /** The label of a stamp in the metrics. */
+    default Outcome outcome() {
+        throw new IllegalStateException("nothing is stamped for " + this);
+    }
+
+    /** The error as the column {@code last_error} stores it. */
+    default @Nullable String lastError() {
+        ErrorDetails trail = trail();
+        return trail == null ? null : ReplyFactory.formatLastError(trail);
+    }
+
+    /**
+     * Run the handler.
+     *
+     * @param probe whether the run tests an open circuit breaker
+     */
+    record RunHandler(CommandHandler handler, boolean probe) implements RowDecision {}
+
+    /** Run nothing, and report the state that the claim found. */
+    record Report() implements RowDecision {}
+
+    /** Send the command to an executor that may have its handler. */
+    record Forward(TopicPartition partition, String forwardedBy) implements RowDecision {}
+
+    /**
+     * Stamp the row as waiting.
+     *
+     * @param attemptsUsed 0 or 1
+     * @param outcome the metric label
+     */
+    record Wait(
+            int attemptsUsed, RetryTime retryTime, @Nullable ErrorDetails trail, Outcome outcome)
+            implements RowDecision {}
+
+    /** Stamp the row as waiting for its paused name. Uses no attempt. */
+    record Pause(String name, @Nullable ErrorDetails trail) implements RowDecision {
+        @Override
+        public Outcome outcome() {
+            return Outcome.HELD;
+        }
+    }
+
+    /** Stamp the row as dead. */
+    record MarkDead(int attemptsUsed, Reason reason, ErrorDetails trail) implements RowDecision {
+        @Override
+        public Outcome outcome() {
+            return Outcome.DEAD;
+        }
+    }
+
+    /** Stamp nothing, and claim the row again after a backoff. Uses no attempt. */
+    record ClaimAgain(BackoffReason reason) implements RowDecision {}
+}

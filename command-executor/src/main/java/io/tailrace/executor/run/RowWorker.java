@@ -1,0 +1,289 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.SafeText;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.executor.consumer.QueueProcessor;
+import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import io.tailrace.executor.run.RowResult.Commit;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Processes the due rows of a key: claims each, runs its handler, writes the outcome, and replies to the router.
+ *
+ * <p>After any exception the transaction is rolled back or in doubt. The row is then claimed again, and the claim finds
+ * its state. Thread-safe.
+ */
+public final class RowWorker implements QueueProcessor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RowWorker.class);
+
+    private static final RowDecision OUTAGE = new RowDecision.ClaimAgain(BackoffReason.OUTAGE);
+
+    private final WorkerContext channel;
+    private final RowClaimer claimer;
+    private final HandlerInvoker invoker;
+    private final RowStamper outcomes;
+    private final CrashSuspects suspects;
+    private final CircuitBreakerReporter breakers;
+    private final ClaimDiagnostics diagnostics;
+
+    public RowWorker(WorkerContext channel, HandlerInvoker invoker) {
+        this.channel = channel;
+        this.invoker = invoker;
+        this.suspects = new CrashSuspects(channel);
+        this.breakers = new CircuitBreakerReporter(channel.pauses());
+        this.diagnostics = new ClaimDiagnostics(
+                channel.table(), channel.database(), channel.rules().config().handlerTimeout());
+        this.claimer = new RowClaimer(channel, suspects, diagnostics);
+        this.outcomes = new RowStamper(channel);
+    }
+
+    @Override
+    public Outcome run(QueueView queue) {
+        KeyBatch batch = new KeyBatch(queue);
+        if (ClaimState.of(batch.current()).external == null) {
+            withConnection(batch, this::processAll);
+            if (batch.last().commit() != Commit.LEASE) {
+                return batch.outcome();
+            }
+            runExternal(batch.current());
+        }
+        withConnection(batch, (connection, rows) -> rows.add(stampExternal(connection, rows)));
+        return batch.outcome();
+    }
+
+    @Override
+    public void onDropped(List<RowTask> tasks) {
+        suspects.refundAll(tasks);
+    }
+
+    private void processAll(Connection connection, KeyBatch batch) throws SQLException {
+        batch.add(process(connection, batch));
+        while (batch.advance()) {
+            try {
+                batch.add(process(connection, batch));
+            } catch (SQLException error) {
+                // Replies for the earlier rows are still sent.
+                connection.rollback();
+                batch.add(backOff(batch.current(), error));
+            }
+        }
+        batch.flush(connection, channel.table());
+    }
+
+    private RowResult process(Connection connection, KeyBatch batch) throws SQLException {
+        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current());
+        Claim claim = claimed.claim();
+        if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
+            return outcomes.stamp(connection, batch, claim, claimed.decision());
+        }
+        channel.metrics().recordDueLag(claim.requireRow().lagMillis());
+        if (run.handler() instanceof ExternalHandler handler) {
+            return lease(connection, batch.current(), new ExternalRun(channel, claim, handler, run.probe()));
+        }
+        HandlerOutcome outcome = invoker.call(run.handler(), connection, claim);
+        if (outcome.isSuccess()) {
+            return complete(connection, batch, claim, run.probe());
+        }
+        RowResult result = fail(connection, batch, claim, outcome, run.probe());
+        if (outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown())) {
+            channel.pool().evictConnection(connection);
+        }
+        return result;
+    }
+
+    /** The handler's writes and the completion commit together or not at all. */
+    private RowResult complete(Connection connection, KeyBatch batch, Claim claim, boolean probe) {
+        RowTask task = batch.current();
+        boolean async = channel.table().allowsAsyncCommit() && !probe && batch.hasNext();
+        try {
+            Optional<RowResult> completed = outcomes.complete(connection, task, claim, async);
+            if (completed.isEmpty()) {
+                return claimAgain(connection, task, FailurePolicy.claimLost(decisionInputs(task, claim)));
+            }
+            breakers.onSuccess(claim, probe);
+            return completed.get();
+        } catch (SQLException thrown) {
+            SQLException error = withSqlState(connection, thrown);
+            // Before the outage check: this transaction may hold the resource that the server lacks.
+            rollback(connection);
+            FailurePolicy.Inputs decisionInputs = decisionInputs(task, claim);
+            boolean outage = diagnostics.isOutage(error, decisionInputs);
+            return claimAgain(
+                    connection, task, outage ? OUTAGE : FailurePolicy.afterCommitFailure(error, decisionInputs));
+        }
+    }
+
+    /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
+    private RowResult fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
+        RowTask task = batch.current();
+        SQLException rollbackError = outcome.started() ? undoHandler(connection) : null;
+        FailurePolicy.Inputs decisionInputs = decisionInputs(task, claim);
+        boolean outage = rollbackError == null
+                && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
+                && diagnostics.isOutage(outcome.thrown(), decisionInputs);
+        RowDecision decision = breakers.onFailure(
+                outage ? OUTAGE : FailurePolicy.afterRun(outcome, rollbackError, decisionInputs), claim, probe);
+        if (rollbackError == null && !(decision instanceof RowDecision.ClaimAgain)) {
+            try {
+                return outcomes.stamp(connection, batch, claim, decision);
+            } catch (SQLException error) {
+                LOG.debug("The stamp failed and is repeated in a new transaction: {}", task.record(), error);
+            }
+        }
+        return claimAgain(connection, task, decision);
+    }
+
+    /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
+    private RowResult claimAgain(Connection connection, RowTask task, RowDecision decision) {
+        rollback(connection);
+        if (!(decision instanceof RowDecision.ClaimAgain repeat)) {
+            ClaimState.of(task).unstamped = decision;
+            return backOff(task, BackoffReason.LOST);
+        }
+        suspects.refundIfConnected(connection, task);
+        return repeat(task, repeat);
+    }
+
+    private RowResult repeat(RowTask task, RowDecision.ClaimAgain repeat) {
+        if (repeat.reason() != BackoffReason.LOST) {
+            ClaimState.of(task).conflicts++;
+        }
+        return backOff(task, repeat.reason());
+    }
+
+    private static RowResult lease(Connection connection, RowTask task, ExternalRun run) throws SQLException {
+        run.lease.acquire(connection);
+        // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
+        ClaimState.of(task).external = run;
+        connection.commit();
+        return RowResult.LEASED;
+    }
+
+    private void runExternal(RowTask task) {
+        ClaimState state = ClaimState.of(task);
+        ExternalRun run = Objects.requireNonNull(state.external);
+        // After an unexpected exception below, the lease expires and uses an attempt.
+        state.external = null;
+        HandlerOutcome outcome = invoker.callExternal(run.handler, run.claim, run.lease);
+        if (outcome.isSuccess()) {
+            run.failure = null;
+        } else {
+            FailurePolicy.Inputs decisionInputs =
+                    channel.rules().decisionInputs(run.claim, state.conflicts, invoker.timeoutOf(run.handler));
+            run.failure =
+                    breakers.onFailure(FailurePolicy.afterRun(outcome, null, decisionInputs), run.claim, run.probe);
+        }
+        run.started = true;
+        state.external = run;
+    }
+
+    private RowResult stampExternal(Connection connection, KeyBatch batch) throws SQLException {
+        RowTask task = batch.current();
+        ClaimState state = ClaimState.of(task);
+        ExternalRun run = Objects.requireNonNull(state.external);
+        Claim claim = run.lease.convertToClaim(connection).orElse(null);
+        if (claim == null) {
+            connection.rollback();
+            state.external = null;
+            if (run.started) {
+                LOG.warn(
+                        "External run lost its claim; its result is discarded: rowId={} name={}",
+                        run.claim.id(),
+                        SafeText.of(run.claim.name()));
+            }
+            return backOff(task, run.started ? BackoffReason.FENCED : BackoffReason.LOST);
+        }
+        RowDecision failure = run.failure;
+        if (failure == null) {
+            RowResult result = outcomes.completeExternal(connection, task, claim);
+            breakers.onSuccess(claim, run.probe);
+            return result;
+        }
+        if (failure instanceof RowDecision.ClaimAgain repeat) {
+            connection.commit();
+            state.external = null;
+            return repeat(task, repeat);
+        }
+        return outcomes.stamp(connection, batch, claim, failure);
+    }
+
+    private interface BatchAction {
+        void run(Connection connection, KeyBatch batch) throws SQLException;
+    }
+
+    private void withConnection(KeyBatch batch, BatchAction action) {
+        Connection connection;
+        try {
+            connection = channel.pool().getConnection();
+        } catch (SQLException error) {
+            channel.database().markDown(error);
+            batch.add(backOff(batch.current(), BackoffReason.LOST));
+            return;
+        }
+        try (connection) {
+            action.run(connection, batch);
+        } catch (SQLException error) {
+            batch.discardUnreported();
+            batch.add(backOff(batch.current(), error));
+        }
+        // After the connection is returned: sending may block on the broker.
+        batch.sendReplies();
+    }
+
+    /** A claim, a stamp or a commit has failed. That uses no attempt. */
+    private RowResult backOff(RowTask task, SQLException error) {
+        if (HandlerErrorKind.of(error) == HandlerErrorKind.CONFLICT) {
+            return backOff(task, BackoffReason.CONFLICT);
+        }
+        diagnostics.onSqlError(task, error);
+        return backOff(task, BackoffReason.LOST);
+    }
+
+    private RowResult backOff(RowTask task, BackoffReason reason) {
+        return RowResult.backOff(task, reason, channel.metrics());
+    }
+
+    private FailurePolicy.Inputs decisionInputs(RowTask task, Claim claim) {
+        return channel.rules().decisionInputs(claim, ClaimState.of(task).conflicts);
+    }
+
+    /** Returns the error if the transaction is unusable. */
+    private @Nullable SQLException undoHandler(Connection connection) {
+        try {
+            channel.table().rollbackToSavepoint(connection);
+            return null;
+        } catch (SQLException rollbackError) {
+            return withSqlState(connection, rollbackError);
+        }
+    }
+
+    private static void rollback(Connection connection) {
+        try {
+            connection.rollback();
+        } catch (SQLException e) {
+            LOG.debug("Rollback failed; the connection is lost", e);
+        }
+    }
+
+    /** The pool closes a broken connection at once, and later calls fail without a SQLSTATE. */
+    private static SQLException withSqlState(Connection connection, SQLException error) {
+        try {
+            return error.getSQLState() == null && connection.isClosed()
+                    ? new SQLException(error.getMessage(), "08003", error)
+                    : error;
+        } catch (SQLException ignored) {
+            return error;
+        }
+    }
+}

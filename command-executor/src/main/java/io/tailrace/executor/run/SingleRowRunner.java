@@ -1,0 +1,192 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.claim.Stamp;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Claims and runs one row on the caller's connection, without Kafka. The fast path and the testing module use it, and
+ * it follows the rules of {@link RowWorker}. The caller starts the transaction, and ends it unless the {@link CommitAction} does.
+ * Thread-safe if each thread uses its own connection.
+ */
+public final class SingleRowRunner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SingleRowRunner.class);
+
+    private final RowTable table;
+    private final ChannelHandlers handlers;
+    private final HandlerInvoker invoker;
+    private final RunSettings settings;
+    private final CommitAction commitAction;
+
+    /** Called after the handler succeeded and the row was stamped as completed. If it throws, both are rolled back. */
+    @FunctionalInterface
+    public interface CommitAction {
+
+        /** Commits, or checks that a commit would succeed. */
+        void accept(Connection connection) throws SQLException;
+    }
+
+    public SingleRowRunner(
+            RowTable table,
+            ChannelHandlers handlers,
+            HandlerInvoker invoker,
+            RunSettings settings,
+            CommitAction commitAction) {
+        this.table = table;
+        this.handlers = handlers;
+        this.invoker = invoker;
+        this.settings = settings;
+        this.commitAction = commitAction;
+    }
+
+    /**
+     * The result of one claim and run.
+     *
+     * @param decision null if the handler succeeded or did not run
+     */
+    public record RunResult(Claim claim, @Nullable RowDecision decision) {
+
+        /** Returns whether the handler succeeded and the row is completed. */
+        public boolean isDone() {
+            return claim.verdict() == Claim.Verdict.RUN && decision == null;
+        }
+
+        /** Returns the outcome, which may not be stamped yet. Empty if the row did not run or the connection was lost. */
+        public Optional<Outcome> outcome() {
+            if (claim.verdict() != Claim.Verdict.RUN || decision instanceof RowDecision.ClaimAgain) {
+                return Optional.empty();
+            }
+            return Optional.of(decision == null ? Outcome.COMPLETED : decision.outcome());
+        }
+
+        /** Returns the error of a failed run, with the row's secrets masked. */
+        public Optional<ErrorDetails> trail() {
+            return Optional.ofNullable(decision).map(RowDecision::trail);
+        }
+
+        /** Returns the dead-letter reason, or empty if the row was not given up. */
+        public Optional<Reason> reason() {
+            return decision instanceof RowDecision.MarkDead dead ? Optional.of(dead.reason()) : Optional.empty();
+        }
+    }
+
+    /**
+     * Claims a row and runs its handler if the claim succeeds. On failure the handler's writes are rolled back, and
+     * nothing is stamped yet.
+     *
+     * @throws SQLException if the claim fails
+     */
+    public RunResult run(Connection connection, ClaimRequest request) throws SQLException {
+        Claim claim = table.claim(connection, request);
+        return new RunResult(claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(connection, claim) : null);
+    }
+
+    /**
+     * Stamps an unsuccessful run in the same transaction.
+     *
+     * @return empty if there is nothing to stamp
+     */
+    public Optional<Stamp> stamp(Connection connection, RunResult result) throws SQLException {
+        Claim claim = result.claim();
+        if (result.decision instanceof RowDecision.Wait wait) {
+            return table.stampWaiting(
+                    connection, claim, wait.attemptsUsed(), toDelay(wait.retryTime()), wait.lastError());
+        }
+        return result.decision instanceof RowDecision.MarkDead dead
+                ? table.stampDead(
+                        connection,
+                        claim,
+                        dead.attemptsUsed(),
+                        dead.reason(),
+                        dead.lastError(),
+                        settings.config().haltsKey(claim.requireRow().name()))
+                : Optional.empty();
+    }
+
+    private @Nullable RowDecision runHandler(Connection connection, Claim claim) throws SQLException {
+        Optional<CommandHandler> handler = handlers.findHandler(claim);
+        if (handler.isEmpty()) {
+            return handlerMissing(claim);
+        }
+        HandlerOutcome outcome = invoker.call(handler.get(), connection, claim);
+        try {
+            return outcome.isSuccess()
+                    ? complete(connection, claim, outcome)
+                    : FailurePolicy.afterRun(outcome, rollbackHandler(connection, outcome), decisionInputs(claim));
+        } finally {
+            if (outcome.interruptedExternally()) {
+                // Restore the interrupt for the caller, who owns the thread.
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private RowDecision handlerMissing(Claim claim) {
+        ClaimedRow row = claim.requireRow();
+        return claim.request().event() == null
+                ? FailurePolicy.handlerMissing(row, false, "no handler is registered for " + row.name())
+                : FailurePolicy.eventHandlerMissing(decisionInputs(claim));
+    }
+
+    private @Nullable RowDecision complete(Connection connection, Claim claim, HandlerOutcome outcome) {
+        RowDecision failure;
+        try {
+            if (table.complete(connection, claim)) {
+                commitAction.accept(connection);
+                return null;
+            }
+            failure = FailurePolicy.claimLost(decisionInputs(claim));
+        } catch (SQLException e) {
+            failure = FailurePolicy.afterCommitFailure(e, decisionInputs(claim));
+        }
+        rollbackHandler(connection, outcome);
+        return failure;
+    }
+
+    private @Nullable SQLException rollbackHandler(Connection connection, HandlerOutcome outcome) {
+        if (!outcome.started()) {
+            return null;
+        }
+        try {
+            table.rollbackToSavepoint(connection);
+            return null;
+        } catch (SQLException e) {
+            LOG.debug("Rollback to the savepoint failed; the transaction is unusable", e);
+            return e;
+        }
+    }
+
+    /** Converts an instant to a delay, because the local clock may differ from the database clock. */
+    private RetryTime toDelay(RetryTime retryTime) {
+        if (retryTime.epochMillis().isEmpty()) {
+            return retryTime;
+        }
+        Duration delay = Duration.between(
+                settings.clock().instant(),
+                Instant.ofEpochMilli(retryTime.epochMillis().getAsLong()));
+        // Round up to whole milliseconds, so that the row is never due early.
+        return RetryTime.after(delay.isNegative() ? Duration.ZERO : delay.plusNanos(999_999));
+    }
+
+    /** Conflicts are not retried here, so they count as ordinary failures. */
+    private FailurePolicy.Inputs decisionInputs(Claim claim) {
+        return settings.decisionInputs(claim, HandlerErrorKind.MAX_CONFLICTS);
+    }
+}

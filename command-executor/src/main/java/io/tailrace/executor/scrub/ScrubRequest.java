@@ -1,0 +1,75 @@
+package io.tailrace.executor.scrub;
+
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.executor.claim.ScrubTable.RowReference;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * A request to erase the secrets of a finished row, decoded from a {@code done} record in Kafka.
+ *
+ * @param timestampMillis the record's timestamp, in epoch milliseconds
+ * @param xid a transaction that may not be visible yet; empty if it is known to have ended
+ */
+record ScrubRequest(
+        TopicPartition partition,
+        long offset,
+        long timestampMillis,
+        boolean isCommand,
+        RowReference row,
+        SecretPaths paths,
+        OptionalLong xid) {
+
+    /** Returns empty unless the record is a {@code done} record for a row of this source that has secrets. */
+    static Optional<ScrubRequest> decode(ConsumerRecord<byte[], byte[]> record, String source, Secrets secrets) {
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        boolean relevant = headers.kind().filter(RecordKind.DONE::equals).isPresent()
+                && headers.text(HeaderName.CE_SOURCE).filter(source::equals).isPresent();
+        if (!relevant) {
+            return Optional.empty();
+        }
+        String name = headers.text(HeaderName.CE_TYPE).orElse("");
+        // Only records about commands carry a revision.
+        boolean isCommand = headers.longValue(HeaderName.TURN).isPresent();
+        SecretPaths paths = isCommand ? secrets.ofCommand(name) : secrets.ofEvent(name);
+        if (paths.isEmpty()) {
+            return Optional.empty();
+        }
+        return headers.text(HeaderName.CE_ID)
+                .flatMap(ScrubRequest::parseUuid)
+                .map(id -> new ScrubRequest(
+                        new TopicPartition(record.topic(), record.partition()),
+                        record.offset(),
+                        record.timestamp(),
+                        isCommand,
+                        new RowReference(id, name, keyOf(record).orElseGet(id::toString)),
+                        paths,
+                        headers.longValue(HeaderName.XID)));
+    }
+
+    private static Optional<String> keyOf(ConsumerRecord<byte[], byte[]> record) {
+        return Optional.ofNullable(record.key()).map(key -> new String(key, StandardCharsets.UTF_8));
+    }
+
+    private static Optional<UUID> parseUuid(String text) {
+        try {
+            return Optional.of(UUID.fromString(text));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "rowId=%s kind=%s note=%s@%d".formatted(row.id(), isCommand ? "command" : "event", partition, offset);
+    }
+}

@@ -1,0 +1,267 @@
+package io.tailrace.executor.scrub;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.executor.claim.RedactedSqlError;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Consumes {@code done} records from Kafka and erases the secrets of the finished rows in the database.
+ *
+ * <p>An offset is committed after its row is scrubbed or permanently rejected. A crash in between repeats the scrub,
+ * which is idempotent. A locked or not yet visible row is retried while later rows proceed, and the committed offset
+ * stays before it.
+ *
+ * <p>The scrubber has its own thread and waits out database and broker outages. Its failures only raise the lag metric
+ * and do not delay deliveries or handlers.
+ */
+public final class SecretScrubber implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SecretScrubber.class);
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
+
+    /** Every row of a poll may wait for a lock, and the total must stay below {@code max.poll.interval.ms}. */
+    private static final int MAX_POLL_RECORDS = 200;
+
+    /** Consumption pauses while this many rows await a retry. */
+    private static final int MAX_DEFERRED = 500;
+
+    private static final long NO_LAG = 0;
+
+    private final TailraceConfig config;
+    private final BatchScrubber batchScrubber;
+    private final ExecutorMetrics metrics;
+    private final InstantSource clock;
+    private final Secrets secrets;
+    private final CountDownLatch stopping = new CountDownLatch(1);
+    private final Thread thread = new Thread(this::run, "tailrace-executor-scrub");
+    private boolean offsetsInitialized;
+    private boolean logged;
+
+    /** The epoch milliseconds of the oldest pending scrub, or {@link #NO_LAG}. */
+    private volatile long lagSinceMillis;
+
+    /** @param config a configuration with exactly one source */
+    public SecretScrubber(TailraceConfig config, DataSource pool, ExecutorMetrics metrics, InstantSource clock) {
+        this.config = config;
+        this.batchScrubber = new BatchScrubber(pool, config.source().tables(), metrics);
+        this.metrics = metrics;
+        this.clock = clock;
+        this.secrets = config.redact().secrets();
+        this.thread.setDaemon(true);
+    }
+
+    public void start() {
+        metrics.registerScrubLag(this::lagSeconds);
+        thread.start();
+    }
+
+    private double lagSeconds() {
+        long since = lagSinceMillis;
+        return since == NO_LAG ? 0 : Math.max(0, clock.millis() - since) / 1000.0;
+    }
+
+    private void markLagging(long since) {
+        if (lagSinceMillis == NO_LAG || since < lagSinceMillis) {
+            lagSinceMillis = since;
+        }
+    }
+
+    @Override
+    public void close() {
+        stopping.countDown();
+        try {
+            thread.join(CLOSE_TIMEOUT.multipliedBy(2).toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run() {
+        while (stopping.getCount() > 0) {
+            try {
+                initializeOffsets();
+                consume();
+            } catch (StartRefused | InvalidOffsetException e) {
+                markLagging(clock.millis());
+                LOG.error(
+                        "Scrubbing has stopped; finished rows keep their secrets until you correct this and restart the executor: source={} {}",
+                        config.source().name(),
+                        e.getMessage());
+                return;
+            } catch (KafkaException | SQLException outage) {
+                logOutage(outage);
+                markLagging(clock.millis());
+                backOff();
+            } catch (RuntimeException bug) {
+                markLagging(clock.millis());
+                LOG.error(
+                        "Unexpected error while scrubbing; restarting the scrubber: source={}",
+                        config.source().name(),
+                        bug);
+                backOff();
+            }
+        }
+    }
+
+    private String group() {
+        return config.namespace().scrubGroup(config.source().name());
+    }
+
+    private void initializeOffsets() {
+        if (offsetsInitialized) {
+            return;
+        }
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            List<TopicPartition> incomplete = new GroupOffsetInitializer(admin, config, group())
+                    .ensureOffsets(config.topicNames().doneNotes());
+            if (!incomplete.isEmpty()) {
+                LOG.warn(
+                        "Some finished rows may keep their secrets: Kafka deleted the records of their completion before they were read:"
+                                + " source={} partitions={}",
+                        config.source().name(),
+                        incomplete);
+            }
+        }
+        offsetsInitialized = true;
+    }
+
+    private void consume() throws SQLException {
+        KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
+        try {
+            consumer.subscribe(config.topicNames().doneNotes());
+
+            List<ScrubRequest> deferred = List.of();
+            long lastRetryMillis = clock.millis();
+            while (stopping.getCount() > 0) {
+                consumer.resume(consumer.paused());
+                if (deferred.size() >= MAX_DEFERRED) {
+                    consumer.pause(consumer.assignment());
+                }
+                ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+
+                // Includes partitions that returned only transaction markers. An offset left before a marker falls out
+                // of range when retention deletes the marker.
+                Set<TopicPartition> advanced =
+                        new HashSet<>(records.nextOffsets().keySet());
+                List<ScrubRequest> pending = new ArrayList<>(deferred);
+                // The new owner of a revoked partition reads its requests again.
+                pending.removeIf(request -> !consumer.assignment().contains(request.partition()));
+                if (!pending.isEmpty() && clock.millis() - lastRetryMillis >= RETRY_BACKOFF.toMillis()) {
+                    pending.forEach(request -> advanced.add(request.partition()));
+                    pending = new ArrayList<>(batchScrubber.scrub(pending));
+                    lastRetryMillis = clock.millis();
+                }
+                pending.addAll(batchScrubber.scrub(requests(records)));
+                deferred = List.copyOf(pending);
+                commitOffsets(consumer, advanced, deferred);
+            }
+        } finally {
+            consumer.close(CloseOptions.timeout(CLOSE_TIMEOUT));
+        }
+    }
+
+    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
+        List<ScrubRequest> requests = new ArrayList<>();
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+            ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
+        }
+        requests.forEach(request -> markLagging(request.timestampMillis()));
+        return requests;
+    }
+
+    /** Commits each partition up to its first deferred request. */
+    private void commitOffsets(
+            KafkaConsumer<?, ?> consumer, Set<TopicPartition> partitions, List<ScrubRequest> deferred) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (TopicPartition partition : partitions) {
+            long first = deferred.stream()
+                    .filter(request -> request.partition().equals(partition))
+                    .mapToLong(ScrubRequest::offset)
+                    .min()
+                    .orElse(Long.MAX_VALUE);
+            offsets.put(partition, new OffsetAndMetadata(Math.min(first, consumer.position(partition))));
+        }
+        if (!offsets.isEmpty()) {
+            consumer.commitSync(offsets);
+            logged = false;
+        }
+        if (isCaughtUp(consumer)) {
+            lagSinceMillis = deferred.stream()
+                    .mapToLong(ScrubRequest::timestampMillis)
+                    .min()
+                    .orElse(NO_LAG);
+        }
+    }
+
+    /** Considers only assigned partitions; other members report their own lag. */
+    private static boolean isCaughtUp(KafkaConsumer<?, ?> consumer) {
+        return !consumer.assignment().isEmpty()
+                && consumer.assignment().stream()
+                        .allMatch(partition -> consumer.currentLag(partition).orElse(1) == 0);
+    }
+
+    private Map<String, Object> settings() {
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, group());
+        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
+        KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountRangeAssignor.class);
+        return settings;
+    }
+
+    private void logOutage(Exception outage) {
+        if (!logged) {
+            logged = true;
+            LOG.warn(
+                    "Failed to scrub finished rows; will retry: source={} {}",
+                    config.source().name(),
+                    // A trigger's error message may quote the row.
+                    outage instanceof SQLException sqlError
+                            ? RedactedSqlError.describe(sqlError)
+                            : outage + KafkaErrors.advice(outage));
+        }
+    }
+
+    private void backOff() {
+        try {
+            stopping.await(RETRY_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

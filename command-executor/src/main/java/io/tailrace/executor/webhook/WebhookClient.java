@@ -1,0 +1,267 @@
+package io.tailrace.executor.webhook;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.WebhookConfig;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.ProtocolException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the HTTP requests of one webhook, connecting only to validated addresses.
+ *
+ * <p>The host is resolved for each request, and all its addresses are checked. The request URI contains a checked
+ * address, which prevents DNS rebinding; the host name is used for {@code Host}, SNI and certificate verification. Uses
+ * HTTP/1.1 without redirects or proxies, and discards response bodies. Thread-safe.
+ */
+final class WebhookClient {
+
+    /** The maximum number of addresses tried per request. */
+    static final int MAX_ADDRESSES = 3;
+
+    /** How long a response body is drained so that its connection can be reused. */
+    private static final Duration BODY_DRAIN_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final String RESTRICTED_HEADERS_PROPERTY = "jdk.httpclient.allowRestrictedHeaders";
+
+    private static final String KEEP_ALIVE_PROPERTY = "jdk.httpclient.keepalive.timeout";
+
+    /** Load balancers and firewalls silently drop connections after a few idle minutes; Java 17 would keep them for 20. */
+    private static final String KEEP_ALIVE_SECONDS = "30";
+
+    private final URI uri;
+    private final WebhookConfig config;
+    private final HostResolver resolver;
+    private final Predicate<InetAddress> isPublic;
+    private final HttpClient client;
+
+    @FunctionalInterface
+    interface HostResolver {
+        InetAddress[] resolve(String host) throws UnknownHostException;
+    }
+
+    /** Thrown when the host resolves to a non-public address that is not allowed. */
+    static final class NonPublicAddressException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        NonPublicAddressException(String host, InetAddress address) {
+            super(
+                    "%s resolves to %s, which is not public; to allow it, set executor.webhooks.<name>.allow-private: true"
+                            .formatted(host, address.getHostAddress()));
+        }
+    }
+
+    /** Thrown when a request was sent but no valid response arrived in time. */
+    static final class NoResponseException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        /** Uses only the class name of the cause, whose message may quote a secret from the URL. */
+        NoResponseException(IOException cause) {
+            super(cause.getClass().getSimpleName(), cause);
+        }
+    }
+
+    /** @param tls null for the trust store and key store of the JVM */
+    WebhookClient(WebhookConfig config, HostResolver resolver, @Nullable SSLContext tls) {
+        this(config, resolver, tls, AddressGuard::isPublic);
+    }
+
+    WebhookClient(
+            WebhookConfig config, HostResolver resolver, @Nullable SSLContext tls, Predicate<InetAddress> isPublic) {
+        this.isPublic = isPublic;
+        this.uri = config.uri();
+        this.config = config;
+        this.resolver = resolver;
+        HttpClient.Builder builder = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(config.connectTimeout())
+                .followRedirects(HttpClient.Redirect.NEVER)
+                .proxy(HttpClient.Builder.NO_PROXY);
+        if ("https".equalsIgnoreCase(uri.getScheme())) {
+            SSLContext context = tls == null ? defaultTls() : tls;
+            builder.sslContext(isIpLiteral(host()) ? context : HostBoundSslContext.of(context, host()));
+        }
+        if (!isIpLiteral(host())) {
+            // JSSE sends no server name by itself for a host without a dot.
+            SSLParameters parameters = new SSLParameters();
+            parameters.setServerNames(List.of(new SNIHostName(host())));
+            builder.sslParameters(parameters);
+        }
+        this.client = builder.build();
+    }
+
+    /** Not {@link SSLContext#getDefault}, which an application may have replaced. */
+    private static SSLContext defaultTls() {
+        try {
+            return SSLContext.getInstance("Default");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalArgumentException(
+                    "TLS cannot be set up (%s); check the javax.net.ssl properties".formatted(e.getCause()), e);
+        }
+    }
+
+    /**
+     * Allows the {@code Host} header in the JVM's HTTP client, and shortens its keep-alive timeout unless one is set.
+     * The client reads these system properties only on first use.
+     *
+     * @throws StartRefused if the client was already initialized without this permission
+     */
+    static void configureHttpClient() {
+        if (System.getProperty(KEEP_ALIVE_PROPERTY) == null) {
+            System.setProperty(KEEP_ALIVE_PROPERTY, KEEP_ALIVE_SECONDS);
+        }
+        String allowedHeaders = System.getProperty(RESTRICTED_HEADERS_PROPERTY, "");
+        if (Stream.of(allowedHeaders.split(",", -1))
+                .noneMatch(name -> name.strip().toLowerCase(Locale.ROOT).equals("host"))) {
+            System.setProperty(
+                    RESTRICTED_HEADERS_PROPERTY, allowedHeaders.isBlank() ? "host" : allowedHeaders + ",host");
+        }
+        try {
+            HttpRequest.newBuilder().header("Host", "localhost");
+        } catch (IllegalArgumentException e) {
+            throw new StartRefused(
+                    "webhooks must set the Host header, but this JVM's HTTP client was initialized without allowing it; start"
+                            + " the JVM with -D" + RESTRICTED_HEADERS_PROPERTY + "=host");
+        }
+    }
+
+    /** Returns the host as written in the URL. */
+    String host() {
+        return Objects.requireNonNull(uri.getHost());
+    }
+
+    /**
+     * Sends a POST and waits for the response headers. Tries the next address only if connecting failed, because a sent
+     * request may have taken effect.
+     *
+     * @throws NoResponseException if the request was sent but got no valid response
+     * @throws IOException if connecting failed and nothing was sent
+     */
+    HttpResponse<DiscardedBody> post(byte[] body, Map<String, String> headers)
+            throws IOException, InterruptedException, NonPublicAddressException {
+        IOException lastError = new UnknownHostException(host());
+        for (InetAddress address : resolveAddresses()) {
+            try {
+                return post(buildRequest(address, body, headers));
+            } catch (NoResponseException e) {
+                throw e;
+            } catch (IOException connectError) {
+                lastError = connectError;
+            }
+        }
+        throw lastError;
+    }
+
+    private HttpResponse<DiscardedBody> post(HttpRequest request) throws IOException, InterruptedException {
+        try {
+            return client.send(request, response -> new DiscardedBody(BODY_DRAIN_TIMEOUT));
+        } catch (HttpConnectTimeoutException | ConnectException | SSLHandshakeException connectError) {
+            throw connectError;
+        } catch (HttpTimeoutException e) {
+            throw new NoResponseException(e);
+        } catch (IOException failed) {
+            if (failed.getCause() instanceof ProtocolException) {
+                throw new NoResponseException(failed);
+            }
+        }
+        // Usually the server had closed a pooled connection. Otherwise the idempotency key identifies the duplicate.
+        try {
+            return client.send(request, response -> new DiscardedBody(BODY_DRAIN_TIMEOUT));
+        } catch (IOException again) {
+            // This includes connect failures: the first request may have crashed the receiver.
+            throw new NoResponseException(again);
+        }
+    }
+
+    /** @throws IllegalArgumentException if a configured header cannot be sent; the message omits its value */
+    void validateHeaders() {
+        HttpRequest.Builder probe = HttpRequest.newBuilder();
+        config.headers().forEach((name, value) -> {
+            if (value.reveal().chars().anyMatch(c -> c > '~')) {
+                // The HTTP client would replace the character with a question mark.
+                throw new IllegalArgumentException(
+                        "header '%s' cannot be sent: its value has a character beyond ASCII".formatted(name));
+            }
+            try {
+                probe.setHeader(name, value.reveal());
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("header '%s' cannot be sent".formatted(name));
+            }
+        });
+    }
+
+    private List<InetAddress> resolveAddresses() throws UnknownHostException, NonPublicAddressException {
+        InetAddress[] all = resolver.resolve(host());
+        if (!config.allowPrivate()) {
+            for (InetAddress address : all) {
+                if (!isPublic.test(address)) {
+                    throw new NonPublicAddressException(host(), address);
+                }
+            }
+        }
+        return selectAddresses(all);
+    }
+
+    /** Selects the first addresses, alternating IPv4 and IPv6, because only one family may be reachable. */
+    static List<InetAddress> selectAddresses(InetAddress... all) {
+        List<InetAddress> ipv4 =
+                Stream.of(all).filter(Inet4Address.class::isInstance).toList();
+        List<InetAddress> ipv6 =
+                Stream.of(all).filter(Inet6Address.class::isInstance).toList();
+        return IntStream.range(0, Math.max(ipv4.size(), ipv6.size()))
+                .boxed()
+                .flatMap(n -> Stream.of(ipv4, ipv6)
+                        .filter(family -> n < family.size())
+                        .map(family -> family.get(n)))
+                .limit(MAX_ADDRESSES)
+                .toList();
+    }
+
+    private HttpRequest buildRequest(InetAddress address, byte[] body, Map<String, String> headers) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(uriFor(address))
+                .timeout(config.timeout())
+                .header("Host", uri.getPort() < 0 ? host() : host() + ":" + uri.getPort())
+                .POST(BodyPublishers.ofByteArray(body));
+        headers.forEach(request::setHeader);
+        config.headers().forEach((name, value) -> request.setHeader(name, value.reveal()));
+        return request.build();
+    }
+
+    private URI uriFor(InetAddress address) {
+        String literal = address.getHostAddress().replaceFirst("%.*", "");
+        String path = uri.getRawPath() == null || uri.getRawPath().isEmpty() ? "/" : uri.getRawPath();
+        return URI.create(uri.getScheme() + "://"
+                + (literal.indexOf(':') < 0 ? literal : "[" + literal + "]")
+                + (uri.getPort() < 0 ? "" : ":" + uri.getPort())
+                + path
+                + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery()));
+    }
+
+    private static boolean isIpLiteral(String host) {
+        return host.startsWith("[") || host.matches("[0-9.]+");
+    }
+}

@@ -1,0 +1,79 @@
+package io.tailrace.executor.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.testkit.MetricsReference;
+import io.tailrace.testkit.ReleasedSurface;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests the executor's metrics and checks their names against the reference documentation. */
+class MetricNamesTest {
+
+    private static final String NAMES = "tailrace_executor_[a-z_]+";
+
+    /** An event pattern can match any number of names. */
+    @Test
+    void limitsCardinalityOfNameTag() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "billing", 1);
+        for (int i = 0; i < 2 * NameTagLimiter.MAX_NAMES; i++) {
+            metrics.recordOutcome("sales.e" + i, Outcome.COMPLETED);
+            metrics.recordDuration("sales.e" + i, Duration.ZERO);
+            metrics.recordAttempts("sales.e" + i, 1);
+        }
+
+        for (String meter : Set.of("processed", "duration", "attempts")) {
+            assertThat(registry.find(ExecutorMetrics.PREFIX + meter).meters()).hasSize(NameTagLimiter.MAX_NAMES + 1);
+        }
+        assertThat(registry.get("tailrace.executor.attempts")
+                        .tag("name", NameTagLimiter.OTHERS)
+                        .counter()
+                        .count())
+                .isEqualTo(NameTagLimiter.MAX_NAMES);
+    }
+
+    @Test
+    void reportsAgeOfOldestUnsettledRecord() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+        var age = registry.get("tailrace.executor.oldest.overdue.age").gauge();
+        assertThat(age.value()).isZero();
+        metrics.oldestUnfinishedNanos(
+                OptionalLong.of(System.nanoTime() - Duration.ofHours(1).toNanos()));
+        assertThat(age.value()).isBetween(3600.0, 3660.0);
+        metrics.oldestUnfinishedNanos(OptionalLong.empty());
+        assertThat(age.value()).isZero();
+    }
+
+    @Test
+    void theReferenceListsEveryMetric() throws Exception {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+        metrics.registerBusyWorkers(() -> 0);
+        metrics.registerStuckHandlers(() -> 0);
+        metrics.registerHandlerSets(() -> 1);
+        metrics.registerPausedNames("paused", () -> 0);
+        metrics.registerUnavailableAge("name", () -> 0);
+        metrics.recordDuration("name", Duration.ZERO);
+        metrics.recordOutcome("name", Outcome.COMPLETED);
+        metrics.recordAttempts("name", 1);
+        metrics.recordBackoff(BackoffReason.BUSY);
+        metrics.recordReply(RecordKind.DONE);
+        metrics.recordFailedReply();
+        metrics.recordOutdatedReply();
+        metrics.registerScrubLag(() -> 0);
+        metrics.recordScrubbed(0);
+        metrics.recordScrubRejected();
+        new FastPathMetrics(registry, "shop", "billing").recordOutcome(Outcome.COMPLETED);
+
+        MetricsReference.assertListed("Executor", registry);
+        ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
+    }
+}

@@ -1,0 +1,331 @@
+package io.tailrace.executor.webhook;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.WebhookConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests address selection, TLS verification and connection handling of webhook requests. */
+class WebhookClientTest {
+
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private boolean requiresClientCertificate;
+
+    private final List<String> hosts = new CopyOnWriteArrayList<>();
+
+    @BeforeAll
+    static void configureHttpClient() {
+        WebhookClient.configureHttpClient();
+    }
+
+    @Test
+    void resolvesOncePerRequestAndRequiresAllAddressesPublic() throws Exception {
+        HttpServer server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        serve(server);
+        try {
+            String url = "http://hooks.example:%d/in?a=b%%20c"
+                    .formatted(server.getAddress().getPort());
+            AtomicInteger lookups = new AtomicInteger();
+            // An unused loopback address simulates a public one, so the test never contacts another machine.
+            InetAddress fakePublic = InetAddress.getByName("127.0.0.2");
+            Predicate<InetAddress> isPublic = fakePublic::equals;
+            // DNS rebinding: the first lookup returns the public address, later ones return the server's.
+            WebhookClient.HostResolver rebinding =
+                    host -> new InetAddress[] {lookups.getAndIncrement() == 0 ? fakePublic : LOOPBACK};
+            assertThatThrownBy(() -> new WebhookClient(config(url, false), rebinding, null, isPublic)
+                            .post(new byte[0], Map.of()))
+                    .isInstanceOf(java.io.IOException.class);
+            assertThat(lookups).hasValue(1);
+
+            WebhookClient.HostResolver mixed = host -> new InetAddress[] {fakePublic, LOOPBACK};
+            assertThatThrownBy(() ->
+                            new WebhookClient(config(url, false), mixed, null, isPublic).post(new byte[0], Map.of()))
+                    .isInstanceOf(WebhookClient.NonPublicAddressException.class)
+                    .hasMessageContaining("hooks.example resolves to 127.0.0.1");
+            assertThat(hosts).isEmpty();
+
+            WebhookClient allowed = new WebhookClient(config(url, true), host -> new InetAddress[] {LOOPBACK}, null);
+            assertThat(allowed.post(new byte[] {1}, Map.of()).statusCode()).isEqualTo(204);
+            assertThat(hosts)
+                    .containsExactly("hooks.example:%d /in?a=b%%20c"
+                            .formatted(server.getAddress().getPort()));
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void verifiesCertificateAgainstHostName(@TempDir Path directory) throws Exception {
+        KeyStore hostKeys = generateKeyStore(directory.resolve("name.p12"), "dns:hooks.example");
+        SSLContext shared = context(hostKeys);
+        int port = withTlsServer(hostKeys, server -> {
+            int serverPort = server.getAddress().getPort();
+            assertThat(client("hooks.example", serverPort, shared)
+                            .post(new byte[0], Map.of())
+                            .statusCode())
+                    .isEqualTo(204);
+            // The first request left a TLS session that must not be resumed for another host.
+            assertThatThrownBy(() -> client("other.example", serverPort, shared).post(new byte[0], Map.of()))
+                    .isInstanceOf(SSLException.class);
+        });
+        assertThat(hosts).containsExactly("hooks.example:%d /".formatted(port));
+        KeyStore addressKeys = generateKeyStore(directory.resolve("address.p12"), "ip:127.0.0.1");
+        withTlsServer(addressKeys, server -> {
+            int serverPort = server.getAddress().getPort();
+            assertThatThrownBy(() -> client("hooks.example", serverPort, context(addressKeys))
+                            .post(new byte[0], Map.of()))
+                    .isInstanceOf(SSLException.class)
+                    .hasMessageContaining("hooks.example");
+            assertThat(client("127.0.0.1", serverPort, context(addressKeys))
+                            .post(new byte[0], Map.of())
+                            .statusCode())
+                    .isEqualTo(204);
+        });
+        assertThat(hosts).hasSize(2);
+    }
+
+    @Test
+    void presentsClientCertificate(@TempDir Path directory) throws Exception {
+        Path store = directory.resolve("name.p12");
+        KeyStore keys = generateKeyStore(store, "dns:hooks.example");
+        requiresClientCertificate = true;
+        withTlsServer(
+                keys,
+                server -> assertThat(client("hooks.example", server.getAddress().getPort(), context(keys))
+                                .post(new byte[0], Map.of())
+                                .statusCode())
+                        .isEqualTo(204));
+    }
+
+    @Test
+    void closesConnectionOnEndlessResponseBody() throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+            CompletableFuture<Integer> nextRead = CompletableFuture.supplyAsync(() -> sendEndlessResponse(server));
+            HttpRequest request = HttpRequest.newBuilder(
+                            URI.create("http://127.0.0.1:%d/".formatted(server.getLocalPort())))
+                    .build();
+            HttpClient client = HttpClient.newHttpClient();
+            assertThat(client.send(request, response -> new DiscardedBody(Duration.ofMillis(100)))
+                            .statusCode())
+                    .isEqualTo(200);
+            assertThat(nextRead.get(10, TimeUnit.SECONDS)).as("end of stream").isEqualTo(-1);
+        }
+    }
+
+    /** Sends an unfinished body, then returns the next read: -1 once the client closes the connection. */
+    private static int sendEndlessResponse(ServerSocket server) {
+        try (Socket socket = server.accept()) {
+            socket.setSoTimeout(3_000);
+            InputStream in = socket.getInputStream();
+            String request = "";
+            while (!request.endsWith("\r\n\r\n")) {
+                request += (char) in.read();
+            }
+            socket.getOutputStream()
+                    .write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n".getBytes(US_ASCII));
+            return in.read();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Both addresses lead to one server. A closed connection may have been stale, so that request is resent once. */
+    @ParameterizedTest
+    @CsvSource({"closes, 2", "babbles, 1", "is silent, 1"})
+    void doesNotRetrySentRequestAtAnotherAddress(String server, int requests) throws Exception {
+        AtomicInteger received = new AtomicInteger();
+        try (ServerSocket socket = new ServerSocket(0, 5, LOOPBACK)) {
+            Thread serving = new Thread(() -> respondIncorrectly(socket, server, received));
+            serving.start();
+            WebhookConfig config = new WebhookConfig(
+                    Secret.of("http://hooks.example:%d".formatted(socket.getLocalPort())),
+                    server.equals("is silent") ? Duration.ofSeconds(1) : Duration.ofSeconds(20),
+                    Duration.ofSeconds(20),
+                    Duration.ofSeconds(1),
+                    true,
+                    Map.of());
+            WebhookClient client = new WebhookClient(config, host -> new InetAddress[] {LOOPBACK, LOOPBACK}, null);
+            assertThatThrownBy(() -> client.post(new byte[0], Map.of()))
+                    .isInstanceOf(WebhookClient.NoResponseException.class);
+            socket.close();
+            serving.join();
+        }
+        assertThat(received).hasValue(requests);
+    }
+
+    /** Responds incorrectly to every request until the server socket is closed. */
+    private static void respondIncorrectly(ServerSocket server, String behaviour, AtomicInteger received) {
+        while (true) {
+            try (Socket socket = server.accept()) {
+                InputStream in = socket.getInputStream();
+                String request = "";
+                while (!request.endsWith("\r\n\r\n")) {
+                    request += (char) in.read();
+                }
+                received.incrementAndGet();
+                if (behaviour.equals("babbles")) {
+                    socket.getOutputStream().write("good day\r\n\r\n".getBytes(US_ASCII));
+                } else if (behaviour.equals("is silent")) {
+                    // Block until the client times out.
+                    assertThat(in.read()).isEqualTo(-1);
+                }
+            } catch (IOException e) {
+                return;
+            }
+        }
+    }
+
+    @Test
+    void setsShortKeepAliveTimeout() {
+        assertThat(System.getProperty("jdk.httpclient.keepalive.timeout")).isEqualTo("30");
+    }
+
+    @Test
+    void alternatesIpv4AndIpv6Addresses() throws Exception {
+        InetAddress[] all = new InetAddress[6];
+        for (int i = 0; i < 3; i++) {
+            all[i] = InetAddress.getByName("192.0.2." + i);
+            all[i + 3] = InetAddress.getByName("2001:db8::" + i);
+        }
+        assertThat(WebhookClient.selectAddresses(all)).containsExactly(all[0], all[3], all[1]);
+        assertThat(WebhookClient.selectAddresses(all[0], all[1], all[2])).containsExactly(all[0], all[1], all[2]);
+    }
+
+    @Test
+    void rejectsNonAsciiHeaderAtStartup() {
+        WebhookConfig config = new WebhookConfig(
+                Secret.of("http://hooks.example"),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(1),
+                true,
+                Map.of("Authorization", Secret.of("Bearer t0ps3crét")));
+        assertThatThrownBy(
+                        () -> new WebhookClient(config, host -> new InetAddress[] {LOOPBACK}, null).validateHeaders())
+                .hasMessageContainingAll("Authorization", "ASCII")
+                .hasMessageNotContaining("t0ps");
+    }
+
+    private static WebhookClient client(String host, int port, SSLContext tls) {
+        return new WebhookClient(
+                config("https://%s:%d".formatted(host, port), true), name -> new InetAddress[] {LOOPBACK}, tls);
+    }
+
+    private interface ServerCallback {
+        void run(HttpsServer server) throws Exception;
+    }
+
+    private int withTlsServer(KeyStore keys, ServerCallback test) throws Exception {
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(context(keys)) {
+            @Override
+            public void configure(HttpsParameters parameters) {
+                SSLParameters sslParameters = getSSLContext().getDefaultSSLParameters();
+                sslParameters.setNeedClientAuth(requiresClientCertificate);
+                parameters.setSSLParameters(sslParameters);
+            }
+        });
+        serve(server);
+        try {
+            test.run(server);
+            return server.getAddress().getPort();
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private void serve(HttpServer server) {
+        server.createContext("/", exchange -> {
+            hosts.add(exchange.getRequestHeaders().getFirst("Host") + " " + exchange.getRequestURI());
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        server.start();
+    }
+
+    private static WebhookConfig config(String url, boolean allowPrivate) {
+        return new WebhookConfig(
+                Secret.of(url),
+                Duration.ofSeconds(20),
+                allowPrivate ? Duration.ofSeconds(20) : Duration.ofMillis(300),
+                Duration.ofSeconds(1),
+                allowPrivate,
+                Map.of());
+    }
+
+    private static KeyStore generateKeyStore(Path store, String name) throws Exception {
+        Process keytool = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "keytool")
+                                .toString(),
+                        "-genkeypair",
+                        "-alias",
+                        "server",
+                        "-keyalg",
+                        "EC",
+                        "-dname",
+                        "CN=server",
+                        "-ext",
+                        "san=" + name,
+                        "-storetype",
+                        "PKCS12",
+                        "-storepass",
+                        "secret",
+                        "-keystore",
+                        store.toString())
+                .start();
+        assertThat(keytool.waitFor()).isZero();
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        try (InputStream in = Files.newInputStream(store)) {
+            keys.load(in, "secret".toCharArray());
+        }
+        return keys;
+    }
+
+    private static SSLContext context(KeyStore keys) throws Exception {
+        KeyManagerFactory keyManagers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keyManagers.init(keys, "secret".toCharArray());
+        SSLContext context = SSLContext.getInstance("TLS");
+        TrustManagerFactory trustManagers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trustManagers.init(keys);
+        context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
+        return context;
+    }
+}

@@ -1,0 +1,43 @@
+package io.tailrace.contract;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes control characters from untrusted text before it is logged or printed. The result cannot forge a log line,
+ * move the cursor or reverse the text direction.
+ */
+public final class SafeText {
+
+    /** {@code \p{Cntrl}} covers only ASCII. The zero-width joiner and non-joiner are kept for words and emoji. */
+    private static final String CONTROLS = "\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\u200C\u200D]";
+
+    private static final Pattern CONTROL = Pattern.compile("[" + CONTROLS + "]");
+
+    private static final Pattern CONTROL_SEQUENCE = Pattern.compile("[" + CONTROLS + "]+");
+
+    private static final Pattern CONTROL_EXCEPT_LAYOUT = Pattern.compile("[" + CONTROLS + "&&[^\n\t]]");
+
+    private static final int MAX_LENGTH = 100;
+
+    private SafeText() {}
+
+    /** Sanitizes and truncates an id, key or name; returns an empty string for null. */
+    public static String of(@Nullable String text) {
+        if (text == null) {
+            return "";
+        }
+        String truncated = text.length() > MAX_LENGTH ? text.substring(0, MAX_LENGTH) + "…" : text;
+        return CONTROL.matcher(truncated).replaceAll("?");
+    }
+
+    /** Sanitizes a message into a single line, without truncating it. */
+    public static String singleLine(String text) {
+        return CONTROL_SEQUENCE.matcher(text).replaceAll(" ");
+    }
+
+    /** Sanitizes a stack trace or document, keeping line feeds and tabs. */
+    public static String multiLine(String text) {
+        return CONTROL_EXCEPT_LAYOUT.matcher(text).replaceAll(" ");
+    }
+}

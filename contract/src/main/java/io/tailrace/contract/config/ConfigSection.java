@@ -1,0 +1,387 @@
+package io.tailrace.contract.config;
+
+import io.tailrace.contract.config.ValueType.InvalidValueException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one mapping of the configuration file and collects its problems. Scalars declared in {@link ConfigKeys} are parsed on
+ * construction, nested sections and lists on request; any other name is reported as unknown. Problems are not thrown,
+ * so that all can be reported together.
+ */
+final class ConfigSection {
+
+    private final String path;
+
+    /** The path prefix of this section's keys in {@link ConfigKeys}, such as {@code sources[].}. */
+    private final String prefix;
+
+    private final Map<String, Object> values = new HashMap<>();
+    private final Map<?, ?> node;
+    private final ParseContext report;
+    private final Set<String> consumedKeys = new HashSet<>();
+    private final Map<String, Secret> fromFiles = new HashMap<>();
+
+    private ConfigSection(String path, String prefix, Map<?, ?> node, ParseContext report) {
+        this.path = path;
+        this.prefix = prefix;
+        this.node = node;
+        this.report = report;
+        report.sections.add(this);
+        for (ConfigKey<?> key : ConfigKeys.ALL) {
+            boolean isSingleValue = !key.name().equals("*") && key.type() != ValueType.NAMES;
+            boolean inherits = key.inherited() != null && !has(key.name());
+            if (key.path().equals(prefix + key.name()) && isSingleValue && !inherits) {
+                read(key);
+            }
+        }
+    }
+
+    static ConfigSection root(Map<?, ?> tree, ParseContext report) {
+        return new ConfigSection("", "", tree, report);
+    }
+
+    String path() {
+        return path;
+    }
+
+    /** Whether the key is present, even without a value. */
+    boolean has(String name) {
+        return node.containsKey(name);
+    }
+
+    /** Reports a problem with one key of this section. */
+    void report(String name, String problem) {
+        report.add(pathOf(name), problem);
+    }
+
+    /** Reports a problem with the section as a whole. */
+    void report(String problem) {
+        report.add(path, problem);
+    }
+
+    /** The value of a key, or its default; missing if a problem was reported. */
+    @SuppressWarnings("unchecked") // read() stores what the type of the key returns.
+    <T extends Comparable<? super T>> Value<T> value(ConfigKey<T> key) {
+        return new Value<>((T) values.get(key.name()));
+    }
+
+    /** Returns a key's value. Call only inside {@link #build}, which is aborted if the value is invalid. */
+    <T extends Comparable<? super T>> T get(ConfigKey<T> key) {
+        return value(key).get();
+    }
+
+    /** Like {@link #get(ConfigKey)}, but returns {@code inherited} if the key is absent. */
+    <T extends Comparable<? super T>> T get(ConfigKey<T> key, T inherited) {
+        return has(key.name()) ? get(key) : inherited;
+    }
+
+    /** Joins a list of strings with commas; returns any other value unchanged. */
+    private static @Nullable Object joinIfList(@Nullable Object raw) {
+        return raw instanceof List<?> elements && elements.stream().allMatch(String.class::isInstance)
+                ? String.join(",", elements.stream().map(String.class::cast).toList())
+                : raw;
+    }
+
+    private <T extends Comparable<? super T>> void read(ConfigKey<T> key) {
+        consumedKeys.add(key.name());
+        try {
+            T value = key.type().parser().parse(report.placeholders.resolve(textOf(key)));
+            if (!key.type().validator().test(value)) {
+                throw new InvalidValueException("must be " + key.type().range());
+            }
+            values.put(key.name(), value);
+        } catch (InvalidValueException problem) {
+            report(key.name(), problem.problem());
+        }
+    }
+
+    /** Wraps a key's resolved value in a secret that can reread its files. */
+    Secret secret(String name, String text) {
+        return report.placeholders.secret(String.valueOf(node.get(name)), text);
+    }
+
+    boolean referencesFile(String name) {
+        return PlaceholderResolver.referencesFile(String.valueOf(node.get(name)));
+    }
+
+    private String textOf(ConfigKey<?> key) throws InvalidValueException {
+        String name = key.name();
+        Object raw = key.type() == ValueType.COMMA_SEPARATED ? joinIfList(node.get(name)) : node.get(name);
+        if (raw instanceof Map || raw instanceof List) {
+            throw new InvalidValueException(
+                    "must be a single value (" + key.type().displayName() + ")");
+        }
+        if (raw != null) {
+            return raw.toString();
+        }
+        if (node.containsKey(name)) {
+            throw new InvalidValueException("has no value");
+        }
+        if (key.defaultValue() == null) {
+            throw new InvalidValueException("is missing");
+        }
+        return key.defaultValue();
+    }
+
+    /** Returns a nested section, which is empty if absent. */
+    ConfigSection section(String name) {
+        return section(name, name);
+    }
+
+    private ConfigSection section(String name, String declaredAs) {
+        consumedKeys.add(name);
+        Object raw = node.get(name);
+        if (raw != null && !(raw instanceof Map)) {
+            report.add(pathOf(name), "must be a section with nested keys");
+        }
+        return new ConfigSection(
+                pathOf(name), prefix + declaredAs + ".", raw instanceof Map<?, ?> map ? map : Map.of(), report);
+    }
+
+    /** The elements of a list of mappings. */
+    List<ConfigSection> list(String name) {
+        consumedKeys.add(name);
+        Object raw = node.get(name);
+        if (raw == null) {
+            return List.of();
+        }
+        if (!(raw instanceof List<?> elements)) {
+            report.add(pathOf(name), "must be a list");
+            return List.of();
+        }
+        List<ConfigSection> sections = new ArrayList<>();
+        for (int i = 0; i < elements.size(); i++) {
+            String location = pathOf(name) + "[" + i + "]";
+            if (elements.get(i) instanceof Map<?, ?> map) {
+                sections.add(new ConfigSection(location, prefix + name + "[].", map, report));
+            } else {
+                report.add(location, "must be a section with nested keys");
+            }
+        }
+        return sections;
+    }
+
+    /** Like {@link #list}, but reports {@code problem} if the list is absent or empty. */
+    List<ConfigSection> requiredList(String name, String problem) {
+        Object raw = node.get(name);
+        if (raw == null || (raw instanceof List<?> elements && elements.isEmpty())) {
+            report(name, problem);
+        }
+        return list(name);
+    }
+
+    /** Returns all nested sections by their user-chosen names. */
+    Map<String, ConfigSection> sections() {
+        Map<String, ConfigSection> named = new TreeMap<>();
+        for (Object name : node.keySet()) {
+            named.put(String.valueOf(name), section(String.valueOf(name), "*"));
+        }
+        return named;
+    }
+
+    /** Returns all values by their user-chosen names; nested names are joined with dots. */
+    Map<String, String> strings() {
+        Map<String, String> texts = new HashMap<>();
+        flatten("", node, texts);
+        return texts;
+    }
+
+    /** Returns the file-backed values found by an earlier call of {@link #strings()}. */
+    Map<String, Secret> fileBackedValues() {
+        return fromFiles;
+    }
+
+    /** Returns all string lists by their user-chosen names. */
+    Map<String, List<String>> lists() {
+        Map<String, List<String>> lists = new TreeMap<>();
+        node.forEach((key, raw) -> {
+            String name = String.valueOf(key);
+            consumedKeys.add(name);
+            if (raw instanceof List<?> elements && elements.stream().allMatch(String.class::isInstance)) {
+                lists.put(name, elements.stream().map(String.class::cast).toList());
+            } else {
+                report.add(pathOf(name), "must be a list of strings");
+            }
+        });
+        return lists;
+    }
+
+    /** Reads a required, non-empty list of strings. */
+    Value<List<String>> strings(ConfigKey<?> key) {
+        String name = key.name();
+        consumedKeys.add(name);
+        Object raw = node.get(name);
+        if (!(raw instanceof List<?> elements)
+                || elements.isEmpty()
+                || !elements.stream().allMatch(String.class::isInstance)) {
+            report.add(pathOf(name), "must be a non-empty list of strings");
+            return Value.missing();
+        }
+        return Value.of(elements.stream().map(String.class::cast).toList());
+    }
+
+    private void flatten(String prefix, Map<?, ?> nodes, Map<String, String> texts) {
+        nodes.forEach((key, written) -> {
+            Object raw = joinIfList(written);
+            String name = prefix + key;
+            consumedKeys.add(String.valueOf(key));
+            if (raw instanceof Map<?, ?> nested) {
+                flatten(name + ".", nested, texts);
+                return;
+            }
+            try {
+                if (texts.containsKey(name)) {
+                    throw new InvalidValueException("is set twice, in nested and in dotted form; remove one");
+                }
+                if (raw == null) {
+                    throw new InvalidValueException("has no value; write '' for an empty one");
+                }
+                if (raw instanceof List) {
+                    throw new InvalidValueException("must be a single value");
+                }
+                String text = report.placeholders.resolve(raw.toString());
+                texts.put(name, text);
+                if (PlaceholderResolver.referencesFile(raw.toString())) {
+                    fromFiles.put(name, report.placeholders.secret(raw.toString(), text));
+                }
+            } catch (InvalidValueException problem) {
+                report.add(pathOf(name), problem.problem());
+            }
+        });
+    }
+
+    /**
+     * Builds this section's value; the result is missing if any input is. An {@link IllegalArgumentException} is
+     * reported as a problem of the section.
+     */
+    <T> Value<T> build(Supplier<T> factory) {
+        return build(path, factory);
+    }
+
+    /** Like {@link #build(Supplier)}, but reports a problem against the given key. */
+    <T> Value<T> build(ConfigKey<?> key, Supplier<T> factory) {
+        return build(key.path(), factory);
+    }
+
+    private <T> Value<T> build(String location, Supplier<T> factory) {
+        try {
+            return Value.of(factory.get());
+        } catch (Value.MissingValueException reported) {
+            return Value.missing();
+        } catch (IllegalArgumentException e) {
+            report.add(location, String.valueOf(e.getMessage()));
+            return Value.missing();
+        }
+    }
+
+    private void reportUnknown() {
+        for (Object key : node.keySet()) {
+            String name = String.valueOf(key);
+            if (!consumedKeys.contains(name)) {
+                // In {password:secret} the value is part of the key.
+                String displayed = name.replaceFirst("(?s)[:= ].*", "");
+                report.add(
+                        pathOf(name),
+                        pathOf(displayed),
+                        displayed.equals(name)
+                                ? unknownKeyMessage(name)
+                                : "must be written key: value, with a space after the colon");
+            }
+        }
+    }
+
+    private String unknownKeyMessage(String name) {
+        if (name.contains(".") && report.knownPaths.contains(pathOf(name))) {
+            return "must be nested, not joined by dots; write " + name.replace(".", ": {") + ": …"
+                    + name.replaceAll("[^.]", "").replace('.', '}');
+        }
+        if (String.valueOf(node.get(name)).matches("(jdbc:)?postgres(ql)?:.*")
+                || (path.startsWith("source") && name.matches("(?i).*(url|uri|dsn)"))) {
+            return "is not known: a source " + AddressParser.URL_NOT_ALLOWED;
+        }
+        return "is not known"
+                + SpellingSuggestion.of(pathOf(name), report.knownPaths)
+                        .map(suggestion -> "; did you mean " + suggestion + "?")
+                        .orElse("");
+    }
+
+    private String pathOf(String name) {
+        return path.isEmpty() ? name : path + "." + name;
+    }
+
+    /** A parsed configuration value, which is missing if a problem was reported for it. */
+    record Value<T>(@Nullable T orNull) {
+
+        static <T> Value<T> of(T value) {
+            return new Value<>(value);
+        }
+
+        static <T> Value<T> missing() {
+            return new Value<>(null);
+        }
+
+        /** Substitutes a fallback for a missing value, so that validation can continue. */
+        T orElse(T other) {
+            return orNull == null ? other : orNull;
+        }
+
+        T get() {
+            if (orNull == null) {
+                throw new MissingValueException();
+            }
+            return orNull;
+        }
+
+        /** Aborts building a value whose input has already been reported as invalid. */
+        static final class MissingValueException extends RuntimeException {
+            private static final long serialVersionUID = 1L;
+
+            MissingValueException() {
+                super(null, null, false, false);
+            }
+        }
+    }
+
+    /** The parsing state and problems shared by all sections of one file. */
+    static final class ParseContext {
+
+        private final Map<String, Integer> lines;
+        private final PlaceholderResolver placeholders;
+        private final List<String> knownPaths;
+        private final List<ConfigSection> sections = new ArrayList<>();
+        private final List<Problem> problems = new ArrayList<>();
+
+        ParseContext(Map<String, Integer> lines, PlaceholderResolver placeholders, List<String> knownPaths) {
+            this.lines = lines;
+            this.placeholders = placeholders;
+            this.knownPaths = knownPaths;
+        }
+
+        void add(String path, String message) {
+            add(path, path, message);
+        }
+
+        void add(String path, String displayed, String message) {
+            Integer line = lines.get(path);
+            problems.add(new Problem(displayed, line == null ? OptionalInt.empty() : OptionalInt.of(line), message));
+        }
+
+        /** Returns all problems in line order; those without a line come last. */
+        List<Problem> problems() {
+            List.copyOf(sections).forEach(ConfigSection::reportUnknown);
+            return problems.stream()
+                    .sorted(Comparator.comparingInt(problem -> problem.line().orElse(Integer.MAX_VALUE)))
+                    .toList();
+        }
+    }
+}

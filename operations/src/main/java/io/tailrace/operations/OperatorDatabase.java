@@ -1,0 +1,79 @@
+package io.tailrace.operations;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Runs an operator's SQL statements on a source database. Each call opens its own connection, with auto-commit and
+ * timeouts.
+ */
+public final class OperatorDatabase {
+
+    private final SourceConfig source;
+
+    public OperatorDatabase(SourceConfig source) {
+        this.source = source;
+    }
+
+    public interface SqlCallback<T> {
+        T apply(Connection connection) throws SQLException;
+    }
+
+    /**
+     * @param operation the operation, for the error message, such as "listing commands"
+     * @throws OperationFailedException if a statement fails; the message names the database
+     */
+    public <T> T call(String operation, SqlCallback<T> callback) {
+        try (Connection connection =
+                Sessions.of(source, SessionPurpose.OPERATOR).open()) {
+            T result = callback.apply(connection);
+            if (!connection.getAutoCommit()) {
+                // A pooler discards a server connection that is left in a transaction.
+                connection.rollback();
+            }
+            return result;
+        } catch (SQLException e) {
+            throw new OperationFailedException(
+                    "%s in %s at %s:%d failed".formatted(operation, source.database(), source.host(), source.port()),
+                    e);
+        }
+    }
+
+    public <T> List<T> list(String operation, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
+        return call(operation, connection -> Sql.list(connection, sql, mapper, parameters));
+    }
+
+    /** Runs a query that always returns a row. */
+    public <T> T one(String operation, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
+        return list(operation, sql, mapper, parameters).get(0);
+    }
+
+    /**
+     * Runs the callback in a read-only transaction. Fails if a row security policy applies, because hidden rows would
+     * appear to be deleted.
+     */
+    public <T> T read(String operation, SqlCallback<T> callback) {
+        return call(operation, connection -> {
+            connection.setReadOnly(true);
+            connection.setAutoCommit(false);
+            Sql.run(connection, "SET LOCAL row_security = off");
+            return callback.apply(connection);
+        });
+    }
+
+    /** Returns empty if the text is not a UUID. */
+    public static Optional<UUID> parseUuid(String text) {
+        try {
+            return Optional.of(UUID.fromString(text));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

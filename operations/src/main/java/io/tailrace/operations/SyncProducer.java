@@ -1,0 +1,66 @@
+package io.tailrace.operations;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
+
+/** Sends records to Kafka synchronously, without a transaction. The producer is opened on first use. Not thread-safe. */
+public final class SyncProducer implements AutoCloseable {
+
+    private static final int MAX_BLOCK_MS = 30_000;
+
+    private final TailraceConfig config;
+    private @Nullable KafkaProducer<byte[], byte[]> producer;
+
+    public SyncProducer(TailraceConfig config) {
+        this.config = config;
+    }
+
+    /** Builds an audit record for the operations topic. The key must be unique, because the topic is compacted. */
+    public static ProducerRecord<byte[], byte[]> auditRecord(Topics topics, String key, String line) {
+        byte[] value = Bytes.utf8(SafeText.singleLine(line)).array();
+        return new ProducerRecord<>(topics.operations(), 0, Bytes.utf8(key).array(), value);
+    }
+
+    /** Sends records of one topic and waits until the broker has acknowledged them all. */
+    public void write(List<ProducerRecord<byte[], byte[]>> records) {
+        var sent = records.stream().map(record -> producer().send(record)).toList();
+        try {
+            sent.forEach(AdminCalls::await);
+        } catch (InterruptException e) {
+            throw e;
+        } catch (KafkaException failed) {
+            throw new KafkaException("writing to " + records.get(0).topic() + " failed", failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (producer != null) {
+            producer.close(Duration.ZERO);
+        }
+    }
+
+    private KafkaProducer<byte[], byte[]> producer() {
+        if (producer == null) {
+            Map<String, Object> settings = KeyPartitions.producerSettings(config);
+            settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK_MS);
+            settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
+            producer = KafkaClients.producer(settings);
+        }
+        return producer;
+    }
+}

@@ -1,0 +1,116 @@
+package io.tailrace.operations.command;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.operations.OperatorDatabase;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Pauses and resumes command names, or the event names of one subscription. Pauses are stored in the database and
+ * survive restarts. Executors see a change within a second; a running handler is not interrupted. Opens a connection
+ * for each call. Thread-safe.
+ */
+public final class PauseAdmin {
+
+    private static final String COUNT_PAUSED_COMMANDS = "SELECT count(*) FROM %s c WHERE c.hold = p.name";
+
+    /** The pause {@code *} counts all paused rows of the subscription, regardless of their name. */
+    private static final String COUNT_PAUSED_EVENTS =
+            "SELECT count(*) FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')";
+
+    private static final String LIST = """
+            SELECT p.name, p.kind, p."by", p.note,
+                to_char(p.since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"') AS since,
+                (%s) AS held
+            FROM %s p WHERE p.subscription = ? ORDER BY p.name""";
+
+    private final OperatorDatabase database;
+    private final TableNames tables;
+    private final String subscription;
+
+    /** Manages the pauses of commands. */
+    public PauseAdmin(SourceConfig source) {
+        this(source, Topics.COMMANDS);
+    }
+
+    private PauseAdmin(SourceConfig source, String subscription) {
+        this.database = new OperatorDatabase(source);
+        this.tables = source.tables();
+        this.subscription = subscription;
+    }
+
+    /** Manages the pauses of a subscription, where the name {@code *} matches all events. */
+    public static PauseAdmin ofEvents(SourceConfig source, String subscription) {
+        return new PauseAdmin(source, subscription);
+    }
+
+    /**
+     * A paused command name or event name.
+     *
+     * @param since when it was paused, as ISO 8601 in UTC
+     * @param by who paused it
+     * @param note the reason given
+     * @param rows rows waiting for this pause, excluding rows that are blocked behind them
+     */
+    public record Pause(
+            String name, PauseKind kind, String since, Optional<String> by, Optional<String> note, long rows) {}
+
+    /** Returns all pauses, sorted by name. */
+    public List<Pause> list() {
+        String countSql = isCommandChannel()
+                ? COUNT_PAUSED_COMMANDS.formatted(tables.qualified(tables.internalCommand()))
+                : COUNT_PAUSED_EVENTS.formatted(tables.qualified(TableNames.DELIVERY));
+        String sql = LIST.formatted(countSql, tables.qualified("pause"));
+        return database.list("listing pauses", sql, PauseAdmin::pause, subscription);
+    }
+
+    /**
+     * Pauses a name. Its rows wait, without using an attempt, until it is resumed.
+     *
+     * @param name as stored in the rows, including the version; not validated, because rows may hold any text
+     * @param by the operator, stored with the pause
+     * @param note the reason, stored with the pause
+     * @return false if the name was already paused
+     */
+    public boolean pause(String name, String by, String note) {
+        return isCommandChannel()
+                ? call("pausing " + name, "pause_commands", name, by, note)
+                : call("pausing " + name, "pause_events", subscription, name, by, note);
+    }
+
+    /**
+     * Resumes a name, whether an operator or an executor paused it. Waiting rows run in their original order.
+     *
+     * @return false if the name was not paused
+     */
+    public boolean resume(String name) {
+        return isCommandChannel()
+                ? call("resuming " + name, "resume_commands", name)
+                : call("resuming " + name, "resume_events", subscription, name);
+    }
+
+    private boolean call(String operation, String function, Object... arguments) {
+        return database.call(
+                        operation, connection -> CommandAdmin.call(connection, tables.qualified(function), arguments))
+                .equals("OK");
+    }
+
+    private boolean isCommandChannel() {
+        return subscription.equals(Topics.COMMANDS);
+    }
+
+    private static Pause pause(ResultSet row) throws SQLException {
+        return new Pause(
+                row.getString("name"),
+                PauseKind.of(row.getString("kind")),
+                row.getString("since"),
+                Optional.ofNullable(row.getString("by")),
+                Optional.ofNullable(row.getString("note")),
+                row.getLong("held"));
+    }
+}

@@ -1,0 +1,169 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.deadletter.Replay.ActionReport;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.KafkaException;
+
+/**
+ * Lists, replays, skips, discards and expires the dead letters of a namespace. A channel is {@code events}, {@code
+ * commands} or a subscription name.
+ *
+ * <p>Opens its clients for each call. Thread-safe.
+ */
+public final class DeadLetterAdmin {
+
+    private final TailraceConfig config;
+
+    public DeadLetterAdmin(TailraceConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * Returns the selected dead letters, with the rows of each key in order.
+     *
+     * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException if the channel has no dead letter topic
+     */
+    public List<DeadLetter> list(String channel, DeadLetterFilter filter) {
+        return new DeadLetterReader(config, channel).list(filter);
+    }
+
+    /** Returns the ids of all rows that have a dead letter. */
+    public Set<String> rowIds(String channel) {
+        return new DeadLetterReader(config, channel).rowIds();
+    }
+
+    /**
+     * A page of dead letters without payloads.
+     *
+     * @param next the cursor of the next page; empty on the last page
+     */
+    public record Page(List<DeadLetter> letters, Optional<String> next) {}
+
+    /**
+     * Returns one page of the selected dead letters, in order and without payloads.
+     *
+     * @param after {@link Page#next} of the previous page, or empty for the first page; stays valid when dead letters
+     *     are removed
+     * @param size the maximum page size, at least 1
+     * @throws IllegalArgumentException if {@code after} is not a valid cursor
+     */
+    public Page page(String channel, DeadLetterFilter filter, Optional<String> after, int size) {
+        if (size < 1) {
+            throw new IllegalArgumentException("page size must be at least 1, but is " + size);
+        }
+        Optional<PageCursor> cursor = after.map(PageCursor::parse);
+        List<DeadLetter> rest = new ArrayList<>(new DeadLetterReader(config, channel).listWithoutPayloads(filter));
+        rest.removeIf(letter -> cursor.isPresent() && !cursor.get().isBefore(letter));
+        return rest.size() <= size
+                ? new Page(rest, Optional.empty())
+                : new Page(
+                        rest.subList(0, size),
+                        Optional.of(PageCursor.of(rest.get(size - 1)).encode()));
+    }
+
+    /**
+     * Removes old dead letters and cancels their rows, as {@link #discard} does. Keeps a dead letter if it stops or may
+     * stop its key, if its command is pending, or if its row is in no configured database.
+     *
+     * @param before both the last failure and the record timestamp must be earlier
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
+     */
+    public ActionReport expire(String channel, DeadLetterFilter filter, Instant before, OperatorRequest request) {
+        return new DeadLetterActions(config, channel, request).expire(filter, before);
+    }
+
+    /** Finds a dead letter by row id or letter id. Returns the latest if several share the row id. */
+    public Optional<DeadLetter> find(String channel, String rowId) {
+        return list(channel, DeadLetterFilter.ofRows(Set.of(rowId))).stream()
+                .max(Comparator.comparing(DeadLetter::offset));
+    }
+
+    /**
+     * Delivers the selected dead letters again, with their attempts reset.
+     *
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database of the commands is unreachable
+     */
+    public ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request) {
+        return replay(channel, filter, request, DeadLetterTransactions.BATCH_ROWS);
+    }
+
+    ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request, int batchRows) {
+        if (channel.equals(Topics.COMMANDS)) {
+            List<DeadLetter> letters = new DeadLetterReader(config, channel).listWithoutPayloads(filter);
+            return CommandDeadLetters.bySource(config, request, letters, CommandDeadLetters::replay);
+        }
+        try (EventReplay replay = new EventReplay(config, channel, request)) {
+            return replay.run(filter, batchRows);
+        }
+    }
+
+    /**
+     * Deletes dead letters permanently, and unblocks the keys that they stop.
+     *
+     * <p>A dead command is cancelled first, so that it cannot be requeued; a pending command keeps its dead letter. A
+     * dead inbox row is cancelled afterwards. A dead letter whose row is in no configured database is kept, with {@link
+     * Outcome#NOT_FOUND}.
+     *
+     * @param filter must contain ids; ids without a dead letter are omitted from the report
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
+     */
+    public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
+        return new DeadLetterActions(config, channel, request).discard(requireIds(filter, "discard"));
+    }
+
+    public ActionReport discard(String channel, Set<String> rowIds, OperatorRequest request) {
+        return discard(channel, DeadLetterFilter.ofRows(rowIds), request);
+    }
+
+    /**
+     * Lets stopped keys ({@code halt-key}) continue past their dead letters. The dead letters are kept and can be
+     * replayed later, out of order.
+     *
+     * <p>A skip has no effect if the row is no longer the head of its key. The report shows this for commands, the
+     * router's log for events. A row in no configured database yields {@link Outcome#NOT_FOUND}.
+     *
+     * @param filter must contain ids; ids without a dead letter are omitted from the report
+     * @throws KafkaException if Kafka fails; batches already committed stay in effect
+     * @throws OperationFailed if the database is unreachable
+     */
+    public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
+        return new DeadLetterActions(config, channel, request).skip(requireIds(filter, "skip"));
+    }
+
+    public ActionReport skip(String channel, Set<String> rowIds, OperatorRequest request) {
+        return skip(channel, DeadLetterFilter.ofRows(rowIds), request);
+    }
+
+    private static DeadLetterFilter requireIds(DeadLetterFilter filter, String action) {
+        if (filter.rowIds().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "name the rows to " + action + ": an empty selection would match all dead letters");
+        }
+        return filter;
+    }
+
+    /**
+     * Finds which dead letters, all of one channel, stop their key. The result is incomplete if a database is
+     * unreachable.
+     */
+    public StoppedKeys findStoppedKeys(List<DeadLetter> letters) {
+        return new StoppedKeyFinder(config).find(letters);
+    }
+
+    /** Deletes all letters of a removed subscription. */
+    public ActionReport forget(String channel, OperatorRequest request) {
+        return new DeadLetterActions(config, channel, request).forget();
+    }
+}

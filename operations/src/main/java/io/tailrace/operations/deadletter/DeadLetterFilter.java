@@ -1,0 +1,101 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.TimeWindow;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A filter for dead letters. All given criteria must match.
+ *
+ * @param rowIds row ids or {@linkplain DeadLetter#letterId() letter ids}; empty for all
+ * @param name an exact event or command name, or a prefix such as {@code sales.*}
+ * @param sources {@code ce_source} values; empty for all
+ * @param limit the maximum number of results, applied after sorting; at least 1
+ * @param failed matches the time of the last failure, or the record timestamp if that is unknown
+ */
+public record DeadLetterFilter(
+        Set<String> rowIds,
+        Optional<String> reason,
+        Optional<String> name,
+        Optional<String> orderingKey,
+        Set<String> sources,
+        int limit,
+        TimeWindow failed) {
+
+    public static final DeadLetterFilter ALL =
+            new DeadLetterFilter(Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
+
+    public DeadLetterFilter {
+        rowIds = Set.copyOf(rowIds);
+        sources = Set.copyOf(sources);
+        Objects.requireNonNull(reason, "reason");
+        Objects.requireNonNull(name, "name");
+        Objects.requireNonNull(orderingKey, "orderingKey");
+        if (limit < 1) {
+            throw new IllegalArgumentException("a limit must be 1 or more, is " + limit);
+        }
+    }
+
+    /** Matches all sources and failure times. */
+    public DeadLetterFilter(
+            Set<String> rowIds,
+            Optional<String> reason,
+            Optional<String> name,
+            Optional<String> orderingKey,
+            int limit) {
+        this(rowIds, reason, name, orderingKey, Set.of(), limit, TimeWindow.UNBOUNDED);
+    }
+
+    public DeadLetterFilter withSources(Set<String> newSources) {
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, newSources, limit, failed);
+    }
+
+    public DeadLetterFilter withLimit(int newLimit) {
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, newLimit, failed);
+    }
+
+    public DeadLetterFilter failedIn(TimeWindow window) {
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, window);
+    }
+
+    public static DeadLetterFilter ofRows(Set<String> rowIds) {
+        return new DeadLetterFilter(rowIds, Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
+    }
+
+    /** @throws OperationFailedException if a row id of this filter matches several dead letters */
+    void requireUnambiguous(List<DeadLetter> found) {
+        found.stream().collect(Collectors.groupingBy(DeadLetter::rowId)).forEach((rowId, letters) -> {
+            if (letters.size() > 1 && rowIds.contains(rowId)) {
+                throw new OperationFailedException(
+                        "%s dead letters of %s have the row id %s: name each by its letter id, which 'tailrace dlq list --id %s' prints"
+                                .formatted(letters.size(), letters.get(0).channel(), rowId, rowId));
+            }
+        });
+    }
+
+    /** Matches exactly these dead letters, and no later one with the same row id. The list must not be empty. */
+    static DeadLetterFilter of(List<DeadLetter> letters) {
+        return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
+    }
+
+    boolean matches(DeadLetter letter) {
+        return (rowIds.isEmpty() || rowIds.contains(letter.rowId()) || rowIds.contains(letter.letterId()))
+                && (sources.isEmpty() || sources.contains(letter.source()))
+                && failed.contains(letter.failedAt().orElseGet(() -> Instant.ofEpochMilli(letter.writtenAtMs())))
+                && reason.map(letter.reason()::equals).orElse(true)
+                && name.map(wanted -> matchesName(wanted, letter.name())).orElse(true)
+                && orderingKey
+                        .map(wanted ->
+                                letter.orderingKey().filter(wanted::equals).isPresent())
+                        .orElse(true);
+    }
+
+    private static boolean matchesName(String wanted, String name) {
+        return wanted.endsWith(".*") ? name.startsWith(wanted.substring(0, wanted.length() - 1)) : name.equals(wanted);
+    }
+}

@@ -1,9 +1,0 @@
-package io.tailrace.operations.deadletter;
-
-/**
- * An ordering key that is stopped until its dead letter is replayed, skipped or discarded.
- *
- * @param waiting the number of newer rows blocked behind the dead row
- * @param isHead whether the dead row is the first of its key; only then can it be skipped
- */
-public record Halt(long waiting, boolean isHead) {}

@@ -1,0 +1,91 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.operations.deadletter.NewerEventCounter.SourceKey;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Reads the changelog of the router's state store to find the waiting rows of each key in one channel. Changelog
+ * partitions correspond to raw topic partitions.
+ */
+final class LaneChangelogReader {
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    private final String channel;
+
+    /** For each lane, the places of its rows and whether each row stops the key. */
+    private final Map<LaneKey, NavigableMap<Place, Boolean>> waiting = new HashMap<>();
+
+    LaneChangelogReader(String channel) {
+        this.channel = channel;
+    }
+
+    /** Returns false if the deadline expired before the end was reached. A missing changelog counts as empty. */
+    boolean read(
+            KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, NewerEventCounter.Deadline deadline) {
+        if (consumer.partitionsFor(changelog.topic()).isEmpty()) {
+            return true;
+        }
+        consumer.assign(List.of(changelog));
+        consumer.seekToBeginning(List.of(changelog));
+        long end = consumer.endOffsets(List.of(changelog)).getOrDefault(changelog, 0L);
+        while (consumer.position(changelog) < end) {
+            if (deadline.isExpired()) {
+                return false;
+            }
+            consumer.poll(POLL_TIMEOUT).forEach(this::apply);
+        }
+        return true;
+    }
+
+    boolean contains(SourceKey key, Place place) {
+        return lane(key).containsKey(place);
+    }
+
+    /** Returns the places of the key's waiting rows, each mapped to whether the row stops the key. */
+    NavigableMap<Place, Boolean> lane(SourceKey key) {
+        LaneKey stored = LaneKey.of(channel, key.source(), key.key(), "");
+        return waiting.getOrDefault(stored, Collections.emptyNavigableMap());
+    }
+
+    private void apply(ConsumerRecord<byte[], byte[]> record) {
+        if (record.key() == null) {
+            return;
+        }
+        Bytes rowKey = Bytes.of(record.key());
+        LaneKey key = LaneKey.read(new ByteReader(rowKey));
+        if (key.type() == LaneKey.LaneType.KEYED && key.channel().equals(channel)) {
+            NavigableMap<Place, Boolean> lane = waiting.computeIfAbsent(key, any -> new TreeMap<>());
+            if (record.value() == null) {
+                lane.remove(LaneKey.placeOf(rowKey));
+            } else {
+                lane.put(LaneKey.placeOf(rowKey), stopsKey(record.value()));
+            }
+        }
+    }
+
+    /** A row in the layout of a newer router counts as waiting. */
+    private static boolean stopsKey(byte[] row) {
+        try {
+            return StoredRowPrefix.read(new ByteReader(Bytes.of(row))).state() == RowState.STOPPED;
+        } catch (UnusableStateException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+
+/**
+ * An opaque cursor for paging through dead letters. It holds the sort key of a page's last dead letter, so it stays
+ * valid when that one is removed.
+ */
+record PageCursor(String source, String place, long writtenAtMs, String rowId) {
+
+    private static final String SEPARATOR = "\n";
+
+    static PageCursor of(DeadLetter letter) {
+        return new PageCursor(
+                letter.source(), letter.place().map(Place::text).orElse(""), letter.writtenAtMs(), letter.key());
+    }
+
+    static PageCursor parse(String text) {
+        try {
+            String[] parts =
+                    new String(Base64.getUrlDecoder().decode(text), StandardCharsets.UTF_8).split(SEPARATOR, 4);
+            return new PageCursor(parts[0], parts[1], Long.parseLong(parts[2]), parts[3]);
+        } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("'" + text + "' is not a valid page cursor", e);
+        }
+    }
+
+    String encode() {
+        String parts = String.join(SEPARATOR, source, place, Long.toString(writtenAtMs), rowId);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(parts.getBytes(StandardCharsets.UTF_8));
+    }
+
+    boolean isBefore(DeadLetter letter) {
+        Headers headers = Headers.builder()
+                .put(HeaderName.CE_SOURCE, source)
+                .put(HeaderName.PLACE, place)
+                .build();
+        DeadLetter last =
+                new DeadLetter(letter.channel(), rowId, headers, Bytes.of(new byte[0]), 0, 0, writtenAtMs, rowId, 0);
+        return DeadLetter.REPLAY_ORDER.compare(last, letter) < 0;
+    }
+}

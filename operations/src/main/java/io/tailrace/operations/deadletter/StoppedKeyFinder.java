@@ -1,0 +1,116 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.DeadLetterRows.KeyStates;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Finds the ordering keys that are stopped at a dead letter ({@code halt-key}). The dead letter itself cannot record
+ * this, because a skip leaves it unchanged.
+ *
+ * <p>The router keeps a stopping row in its lane, so this class reads the relevant partitions of the router's
+ * changelog. For commands and subscriptions, the row's {@code halts} column also marks a key as stopped. If both do,
+ * the lane's count of blocked rows is used.
+ */
+public final class StoppedKeyFinder {
+
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+    private final TailraceConfig config;
+    private final String changelog;
+
+    public StoppedKeyFinder(TailraceConfig config) {
+        this.config = config;
+        this.changelog = config.namespace().routerApplicationId() + "-parked-changelog";
+    }
+
+    /** Checks dead letters of one channel. The result is incomplete after a timeout, or if a database is unreachable. */
+    public StoppedKeys find(List<DeadLetter> letters) {
+        StoppedKeys lanes = findInLanes(letters);
+        try {
+            return mergeTableState(lanes, letters).stoppedKeys();
+        } catch (OperationFailedException e) {
+            return new StoppedKeys(lanes.byRow(), false);
+        }
+    }
+
+    /**
+     * Like {@link #find}, for callers that act on the result.
+     *
+     * @throws OperationFailedException if a database is unreachable
+     */
+    KeyStates findOrThrow(List<DeadLetter> letters) {
+        return mergeTableState(findInLanes(letters), letters);
+    }
+
+    private KeyStates mergeTableState(StoppedKeys lanes, List<DeadLetter> letters) {
+        String channel = letters.isEmpty() ? Topics.EVENTS : letters.get(0).channel();
+        if (channel.equals(Topics.EVENTS)) {
+            return new KeyStates(lanes, Set.of());
+        }
+        KeyStates rows = new DeadLetterRows(config, channel).findStopped(letters);
+        Map<String, StoppedKey> stoppedKeys = new HashMap<>(rows.stoppedKeys().byRow());
+        stoppedKeys.putAll(lanes.byRow());
+        return new KeyStates(
+                new StoppedKeys(stoppedKeys, rows.stoppedKeys().isComplete() || lanes.isComplete()), rows.foreign());
+    }
+
+    /** Reads only the router's changelog, not the database. */
+    public StoppedKeys findInLanes(List<DeadLetter> letters) {
+        List<DeadLetter> keyed = letters.stream()
+                .filter(letter ->
+                        letter.orderingKey().isPresent() && letter.place().isPresent())
+                .toList();
+        if (keyed.isEmpty()) {
+            return StoppedKeys.NONE;
+        }
+
+        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(ClientSettings.consumer(config.kafka()))) {
+            if (consumer.partitionsFor(changelog).isEmpty()) {
+                // The changelog was deleted or is in another cluster. Keys may still be stopped.
+                return new StoppedKeys(Map.of(), false);
+            }
+            int partitions = KeyPartitions.originalCount(
+                    config, consumer.partitionsFor(changelog).size());
+            LaneChangelogReader rows = new LaneChangelogReader(keyed.get(0).channel());
+            NewerEventCounter.Deadline deadline = new NewerEventCounter.Deadline(READ_TIMEOUT);
+            boolean isComplete = true;
+            Set<Integer> partitionsToRead = new HashSet<>();
+            keyed.forEach(letter -> partitionsToRead.add(NewerEventCounter.partitionOf(letter, partitions)));
+            for (int partition : partitionsToRead) {
+                isComplete &= rows.read(consumer, new TopicPartition(changelog, partition), deadline);
+            }
+            Map<String, StoppedKey> stoppedKeys = new HashMap<>();
+            keyed.forEach(letter ->
+                    stoppedKey(letter, rows).ifPresent(stoppedKey -> stoppedKeys.put(letter.key(), stoppedKey)));
+            return new StoppedKeys(stoppedKeys, isComplete);
+        }
+    }
+
+    private static Optional<StoppedKey> stoppedKey(DeadLetter letter, LaneChangelogReader rows) {
+        NavigableMap<Place, Boolean> lane = new TreeMap<>(rows.lane(NewerEventCounter.keyOf(letter)));
+        return letter.place()
+                .filter(place -> lane.getOrDefault(place, false))
+                .map(place -> new StoppedKey(
+                        lane.tailMap(place, false).values().stream()
+                                .filter(isStopped -> !isStopped)
+                                .count(),
+                        lane.firstKey().equals(place)));
+    }
+}

@@ -1,0 +1,344 @@
+package io.tailrace.operations.status;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.command.CommandInfo;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.deadletter.StoppedKeyFinder;
+import io.tailrace.operations.deadletter.StoppedKeys;
+import io.tailrace.postgres.Sql;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.KafkaException;
+
+/**
+ * Collects the data for {@code tailrace status}: replication slots, engine positions, consumer lag, and command and
+ * dead letter counts. Queries PostgreSQL and Kafka directly, so it works while Tailrace is down. An unreachable server
+ * yields a partial report. Thread-safe.
+ */
+public final class StatusCollector {
+
+    /** This and the following constants are the keys of {@link StatusReport#unknown}. */
+    public static final String SLOT = "slot";
+
+    public static final String COMMANDS = "commands";
+    public static final String POSITION = "position";
+    public static final String LAGS = "lags";
+    public static final String DEAD_LETTERS = "deadLetters";
+    public static final String STOPPED_KEYS = "haltedKeys";
+
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final String SLOT_STATE = """
+            SELECT slot_name, active, wal_status, confirmed_flush_lsn::text,
+                   pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn)::bigint,
+                   pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn)::bigint, safe_wal_size,
+                   to_jsonb(s) ->> 'failover'
+            FROM pg_replication_slots s WHERE slot_name = ?""";
+
+    private static final String DUE =
+            "SELECT count(*) FROM %s WHERE status = 'PENDING' AND run_at <= now() AND coalesce(not_before, run_at) <= now()";
+
+    private final TailraceConfig config;
+    private final KafkaConfig kafka;
+    private final Clock clock;
+
+    public StatusCollector(TailraceConfig config, Clock clock) {
+        this.config = config;
+        this.kafka = withShortTimeouts(config.kafka());
+        this.clock = clock;
+    }
+
+    /**
+     * The status of a namespace.
+     *
+     * @param sources in configuration order
+     * @param deadLetters counts by channel, then by reason
+     * @param stoppedKeyCount the number of dead letters that stop their key
+     * @param unknown the items that could not be read, each with a short reason; their empty values do not mean absence
+     * @param problems the error messages, including those of all sources
+     */
+    public record StatusReport(
+            List<SourceStatus> sources,
+            List<Lag> lags,
+            Map<String, Map<String, Long>> deadLetters,
+            long stoppedKeyCount,
+            Map<String, String> unknown,
+            List<String> problems) {}
+
+    /**
+     * The status of one source database.
+     *
+     * @param slot empty if the slot does not exist
+     * @param position empty before the engine's first start
+     * @param dueCommands the number of pending commands that are due
+     * @param unknown as in {@link StatusReport}
+     */
+    public record SourceStatus(
+            String name,
+            Optional<SlotState> slot,
+            Optional<Position> position,
+            Map<CommandInfo.Status, Long> commands,
+            long dueCommands,
+            Map<String, String> unknown) {
+
+        private static final Pattern COMMIT = Pattern.compile("\"lsnCommit\":\"([0-9A-F]+)/([0-9A-F]+)\"");
+
+        /** Returns the bytes of WAL after the last commit that is in Kafka, or empty if the slot or position is unknown. */
+        public Optional<Long> positionLagBytes() {
+            Matcher commit = COMMIT.matcher(position.map(Position::json).orElse(""));
+            if (!commit.find()) {
+                return Optional.empty();
+            }
+            long commitLsn = lsn(commit.group(1), commit.group(2));
+            return slot.flatMap(result -> result.confirmedLsn().map(text -> {
+                String[] halves = text.split("/", 2);
+                // The position is read after the slot, so it may be ahead.
+                return Math.max(0, lsn(halves[0], halves[1]) + result.lagBytes() - commitLsn);
+            }));
+        }
+
+        private static long lsn(String high, String low) {
+            return Long.parseLong(high, 16) << 32 | Long.parseLong(low, 16);
+        }
+    }
+
+    /**
+     * The state of the engine's replication slot.
+     *
+     * @param walStatus {@code reserved}, {@code extended}, {@code unreserved} or {@code lost}
+     * @param lagBytes WAL written and not yet confirmed
+     * @param retainedBytes WAL that the server retains for the slot
+     * @param safeBytes WAL that can still be written before the slot may be invalidated; empty if unlimited
+     * @param failover whether the slot is synchronized to standbys; empty before PostgreSQL 17
+     */
+    public record SlotState(
+            String name,
+            boolean active,
+            String walStatus,
+            Optional<String> confirmedLsn,
+            long lagBytes,
+            long retainedBytes,
+            Optional<Long> safeBytes,
+            Optional<Boolean> failover) {}
+
+    /**
+     * The WAL position that the engine has stored in Kafka.
+     *
+     * @param ageMs the age of the record; a running engine rewrites it with every heartbeat
+     */
+    public record Position(String json, long ageMs) {}
+
+    /**
+     * The lag of a consumer group on a topic.
+     *
+     * @param maxRecords end offsets minus committed offsets. This is an upper bound, because transaction markers and
+     *     aborted records also take offsets; an idle group may show 1 per partition
+     */
+    public record Lag(String reader, String topic, long maxRecords) {}
+
+    public StatusReport collect() {
+        return collect(source -> Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * Collects the status, skipping servers that are already known to be unusable.
+     *
+     * @param sourceProblem returns the known error of a source, which is copied to the report
+     * @param kafkaProblem the known error of Kafka, which is copied to the report
+     */
+    public StatusReport collect(
+            Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
+        List<String> problems = new ArrayList<>();
+        Optional<String> kafkaSkipReason = kafkaProblem.map(message -> "Kafka cannot be used");
+        List<SourceStatus> sources = config.eachSource().stream()
+                .map(sourceConfig -> source(sourceConfig, sourceProblem.apply(sourceConfig), kafkaSkipReason, problems))
+                .toList();
+        kafkaProblem.ifPresent(problems::add);
+        QueryRunner queries = new QueryRunner(problems);
+        List<Lag> lags = queries.run(LAGS, kafkaSkipReason, this::lags, List.of());
+        Map<String, Map<String, Long>> deadLetters = new TreeMap<>();
+        long stopped = 0;
+        for (String channel : channels()) {
+            Optional<List<DeadLetter>> letters = queries.run(
+                    DEAD_LETTERS,
+                    kafkaSkipReason,
+                    () -> Optional.of(deadLetters(channel)),
+                    Optional.<List<DeadLetter>>empty());
+            letters.ifPresent(all -> deadLetters.put(channel, countByReason(all)));
+            if (letters.isEmpty()) {
+                queries.unknown.put(STOPPED_KEYS, "the dead letters could not be read");
+            } else {
+                stopped +=
+                        queries.run(STOPPED_KEYS, kafkaSkipReason, () -> countStoppedKeys(letters.get(), queries), 0L);
+            }
+        }
+        return new StatusReport(sources, lags, deadLetters, stopped, queries.unknown, List.copyOf(problems));
+    }
+
+    private List<String> channels() {
+        return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
+                .toList();
+    }
+
+    private SourceStatus source(
+            TailraceConfig sourceConfig,
+            Optional<String> problem,
+            Optional<String> kafkaSkipReason,
+            List<String> problems) {
+        problem.ifPresent(problems::add);
+        Optional<String> sourceSkipReason = problem.map(message -> "PostgreSQL cannot be used");
+        QueryRunner queries = new QueryRunner(problems);
+
+        return new SourceStatus(
+                sourceConfig.source().name(),
+                queries.run(SLOT, sourceSkipReason, () -> slot(sourceConfig), Optional.empty()),
+                queries.run(POSITION, kafkaSkipReason, () -> position(sourceConfig.slot()), Optional.empty()),
+                queries.run(
+                        COMMANDS,
+                        sourceSkipReason,
+                        () -> new CommandAdmin(sourceConfig.source()).countByStatus(Optional.empty()),
+                        Map.of()),
+                queries.run(COMMANDS, sourceSkipReason, () -> dueCommands(sourceConfig.source()), 0L),
+                queries.unknown);
+    }
+
+    private static Optional<SlotState> slot(TailraceConfig sourceConfig) {
+        Sql.RowMapper<SlotState> state = row -> new SlotState(
+                row.getString(1),
+                row.getBoolean(2),
+                row.getString(3),
+                Optional.ofNullable(row.getString(4)),
+                row.getLong(5),
+                row.getLong(6),
+                Optional.ofNullable(row.getObject(7, Long.class)),
+                Optional.ofNullable(row.getString(8)).map(Boolean::valueOf));
+
+        return new OperatorDatabase(sourceConfig.source())
+                .call(
+                        "reading the replication slot",
+                        connection -> Sql.first(connection, SLOT_STATE, state, sourceConfig.slot()));
+    }
+
+    private static long dueCommands(SourceConfig source) {
+        String sql = DUE.formatted(source.tables().qualified(source.tables().internalCommand()));
+        return new OperatorDatabase(source).one("counting due commands", sql, row -> row.getLong(1));
+    }
+
+    private List<Lag> lags() {
+        List<Lag> lags = new ArrayList<>();
+        try (Admin admin = KafkaClients.admin(kafka)) {
+            for (SourceConfig source : config.sources()) {
+                String reader = config.sources().size() == 1 ? "executor" : "executor of " + source.name();
+                lags.addAll(lags(admin, reader, config.namespace().executorGroup(Topics.COMMANDS, source.name())));
+                for (String channel : config.subscriptionNames()) {
+                    lags.addAll(lags(
+                            admin,
+                            reader + " of " + channel,
+                            config.namespace().executorGroup(channel, source.name())));
+                }
+            }
+            lags.addAll(lags(admin, "router", config.namespace().routerApplicationId()));
+        }
+        return lags;
+    }
+
+    private static List<Lag> lags(Admin admin, String reader, String group) {
+        var committed = AdminCalls.committedOffsets(admin, group);
+        var ends = AdminCalls.listOffsets(admin, committed.keySet(), OffsetSpec.latest());
+        Map<String, Long> byTopic = new TreeMap<>();
+        committed.forEach((partition, at) -> byTopic.merge(
+                partition.topic(), Math.max(0, ends.getOrDefault(partition, 0L) - at.offset()), Long::sum));
+        return byTopic.entrySet().stream()
+                .map(topic -> new Lag(reader, topic.getKey(), topic.getValue()))
+                .toList();
+    }
+
+    private Optional<Position> position(String slot) {
+        return new CompactedTopicReader(kafka, config.topicNames().positions())
+                .read(Bytes.utf8(slot), READ_TIMEOUT)
+                .map(live -> new Position(live.value().utf8(), clock.millis() - live.timestampMs()));
+    }
+
+    private List<DeadLetter> deadLetters(String channel) {
+        CompactedTopicReader topic =
+                new CompactedTopicReader(kafka, config.topicNames().deadLetters(channel));
+        return new DeadLetterReader(topic, channel, READ_TIMEOUT).listWithoutPayloads(DeadLetterFilter.ALL);
+    }
+
+    private static Map<String, Long> countByReason(List<DeadLetter> letters) {
+        Map<String, Long> counts = new TreeMap<>();
+        letters.forEach(letter -> counts.merge(letter.reason(), 1L, Long::sum));
+        return counts;
+    }
+
+    private long countStoppedKeys(List<DeadLetter> letters, QueryRunner queries) {
+        StoppedKeyFinder keys = new StoppedKeyFinder(config);
+        // After an earlier failure, avoid waiting for the database again.
+        StoppedKeys result = queries.problems.isEmpty() ? keys.find(letters) : keys.findInLanes(letters);
+        if (!result.isComplete()) {
+            queries.unknown.put(
+                    STOPPED_KEYS,
+                    "%d or more, the check was incomplete"
+                            .formatted(result.byRow().size()));
+        }
+        return result.byRow().size();
+    }
+
+    /** Runs status queries and records their failures instead of throwing. */
+    private static final class QueryRunner {
+        private final List<String> problems;
+        private final Map<String, String> unknown = new TreeMap<>();
+
+        QueryRunner(List<String> problems) {
+            this.problems = problems;
+        }
+
+        <T> T run(String item, Optional<String> skipReason, Supplier<T> result, T fallback) {
+            if (skipReason.isPresent()) {
+                unknown.put(item, skipReason.get());
+                return fallback;
+            }
+            try {
+                return result.get();
+            } catch (OperationFailedException | KafkaException e) {
+                unknown.put(item, "see below");
+                problems.add(e.getMessage() + KafkaErrors.advice(e));
+                return fallback;
+            }
+        }
+    }
+
+    /** Shortens Kafka's default timeouts, so that an outage does not delay the report by minutes. */
+    private static KafkaConfig withShortTimeouts(KafkaConfig kafka) {
+        Map<String, String> properties = new HashMap<>(kafka.properties());
+        properties.putIfAbsent("default.api.timeout.ms", "10000");
+        properties.putIfAbsent("request.timeout.ms", "5000");
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
+    }
+}

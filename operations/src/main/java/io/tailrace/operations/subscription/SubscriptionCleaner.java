@@ -1,0 +1,199 @@
+package io.tailrace.operations.subscription;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.SyncProducer;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.postgres.Sql;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+
+/**
+ * Deletes the remaining state of a subscription that was removed from the configuration. Every step is idempotent, so a
+ * second run finishes a failed one. Opens its clients for each call. Thread-safe.
+ */
+public final class SubscriptionCleaner {
+
+    private static final String OPEN = "subscription = ? AND status IN ('PENDING', 'DEAD')";
+
+    /** Retention deletes cancelled rows. Until then they keep late records from being handled. */
+    private static final String CANCEL = """
+            UPDATE %1$s SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL, halts = false
+            WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$s WHERE %2$s LIMIT 10000))""";
+
+    private final TailraceConfig config;
+    private final Topics topics;
+    private final String name;
+
+    /**
+     * The state that a subscription had before the clean-up.
+     *
+     * @param deliveries the number of pending and dead inbox rows
+     * @param topics the subscription's topics, which the operator must delete
+     */
+    public record RemainingState(long deliveries, long pauses, int deadLetters, List<String> topics) {}
+
+    /** @throws StartRefused when the name is invalid or still configured */
+    public SubscriptionCleaner(TailraceConfig config, String name) {
+        if (!Topics.isSubscriptionName(name)) {
+            throw new StartRefused("'%s' is not a valid subscription name".formatted(name));
+        }
+        if (config.subscriptionNames().contains(name)) {
+            throw new StartRefused(
+                    "subscription %s is configured: remove it from 'subscriptions' and restart executors and routers first"
+                            .formatted(name));
+        }
+        this.config = config;
+        this.topics = config.topicNames();
+        this.name = name;
+    }
+
+    /**
+     * Cancels its open inbox rows, deletes its pauses and dead letters, and asks the routers to delete its waiting rows.
+     *
+     * @throws StartRefused when an executor still runs it
+     * @throws OperationFailedException when a step fails
+     */
+    public RemainingState forget(Replay.OperatorRequest request) {
+        List<String> existingTopics;
+        int partitions;
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            refuseIfRunning(admin);
+
+            existingTopics = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))
+                    .filter(topic -> exists(admin, topic))
+                    .toList();
+            partitions = AdminCalls.listPartitions(admin, List.of(topics.retry(Topics.EVENTS)))
+                    .size();
+        }
+        RemainingState found = new RemainingState(
+                count(TableNames.DELIVERY, OPEN),
+                count("pause", "subscription = ?"),
+                existingTopics.contains(topics.deadLetters(name))
+                        ? new DeadLetterReader(config, name)
+                                .listWithoutPayloads(DeadLetterFilter.ALL)
+                                .size()
+                        : 0,
+                existingTopics);
+        if (request.dryRun()) {
+            return found;
+        }
+        try (SyncProducer producer = new SyncProducer(config)) {
+            producer.write(List.of(auditRecord(request)));
+            config.sources().forEach(this::clearTables);
+            producer.write(requests(KeyPartitions.originalCount(config, partitions)));
+        }
+        if (found.deadLetters() > 0) {
+            clearLetters(request);
+        }
+        return found;
+    }
+
+    /** A listing would omit a topic that ACLs hide. */
+    private boolean exists(Admin admin, String topic) {
+        try {
+            return AdminCalls.describeExisting(admin, List.of(topic)).containsKey(topic);
+        } catch (TopicAuthorizationException e) {
+            String grant = KafkaErrors.grantAdvice(config.kafka().bootstrapServers(), "Describe", "--topic " + topic);
+            throw new StartRefused("ACLs hide topic %s, so nothing was deleted. %s".formatted(topic, grant));
+        }
+    }
+
+    private void refuseIfRunning(Admin admin) {
+        // The listing omits groups that ACLs hide. Asking for such a group by name fails instead.
+        for (SourceConfig source : config.sources()) {
+            AdminCalls.committedOffsets(admin, config.namespace().executorGroup(name, source.name()));
+        }
+        String prefix = config.namespace().executorGroup(name, "");
+        for (var group : AdminCalls.await(admin.listGroups().all())) {
+            boolean isIdle = group.groupState()
+                    .filter(state -> state == GroupState.EMPTY || state == GroupState.DEAD)
+                    .isPresent();
+            if (group.groupId().startsWith(prefix) && !isIdle) {
+                throw new StartRefused(
+                        "an executor still runs subscription %s (group %s): restart it without the subscription first"
+                                .formatted(name, group.groupId()));
+            }
+        }
+    }
+
+    private long count(String table, String condition) {
+        long rows = 0;
+        for (SourceConfig source : config.sources()) {
+            String sql =
+                    "SELECT count(*) FROM %s WHERE %s".formatted(source.tables().qualified(table), condition);
+            rows += new OperatorDatabase(source)
+                    .one("counting rows of subscription " + name, sql, row -> row.getLong(1), name);
+        }
+        return rows;
+    }
+
+    private void clearTables(SourceConfig source) {
+        TableNames tables = source.tables();
+        new OperatorDatabase(source).call("forgetting subscription " + name, connection -> {
+            int cancelled;
+            do {
+                cancelled = Sql.run(connection, CANCEL.formatted(tables.qualified(TableNames.DELIVERY), OPEN), name);
+            } while (cancelled > 0);
+            return Sql.run(
+                    connection, "DELETE FROM %s WHERE subscription = ?".formatted(tables.qualified("pause")), name);
+        });
+    }
+
+    private void clearLetters(Replay.OperatorRequest request) {
+        Replay.ActionReport report = new DeadLetterAdmin(config).forget(name, request);
+        if (report.completion() != Replay.Completion.COMPLETE) {
+            throw new OperationFailedException("dead letters of %s are left (%s %s): run it again"
+                    .formatted(name, report.completion(), report.because()));
+        }
+    }
+
+    private ProducerRecord<byte[], byte[]> auditRecord(Replay.OperatorRequest request) {
+        String line = "forgotten: subscription=%s by=%s why=%s".formatted(name, request.operator(), request.why());
+        return SyncProducer.auditRecord(topics, "forgotten/" + name + "/" + request.id(), line);
+    }
+
+    /**
+     * Builds one request per router task. Its key hashes to the task's partition, because the task repeats the request
+     * under that key.
+     */
+    private List<ProducerRecord<byte[], byte[]>> requests(int partitions) {
+        Headers headers = Headers.builder()
+                .put(HeaderName.KIND, RecordKind.CONTROL.text())
+                .put(HeaderName.CONTROL, "forget")
+                .put(HeaderName.SUBSCRIPTION, name)
+                .build();
+        String topic = topics.retry(Topics.EVENTS);
+        Map<Integer, ProducerRecord<byte[], byte[]>> requests = new HashMap<>();
+        for (int n = 0; requests.size() < partitions; n++) {
+            byte[] key = Bytes.utf8("forget-" + n).array();
+            requests.putIfAbsent(
+                    KeyPartitions.partitionFor(key, partitions),
+                    new ProducerRecord<>(topic, null, key, null, KafkaHeaders.toKafka(headers)));
+        }
+        return List.copyOf(requests.values());
+    }
+}

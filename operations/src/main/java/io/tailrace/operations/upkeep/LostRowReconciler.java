@@ -1,0 +1,123 @@
+package io.tailrace.operations.upkeep;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects lost commands or subscription events and dispatches them again. A row counts as lost if it is overdue
+ * although the engine, router and executors have caught up.
+ *
+ * <p>While a part lags, overdue rows are only reported. Rows that an executor is working on are excluded. Duplicates,
+ * as in a lane that is being drained, are harmless: the router drops a command that it already has, and the row's
+ * revision fences the rest. Not thread-safe.
+ */
+final class LostRowReconciler {
+
+    /** A running engine confirms within a few heartbeats. */
+    private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Logger LOG = LoggerFactory.getLogger(LostRowReconciler.class);
+
+    private final String source;
+    private final String channel;
+    private final Duration overdue;
+    private final OverdueTable rows;
+    private final Optional<EngineProgress> engine;
+    private final ConsumerLagCheck lagCheck;
+    private final UpkeepMetrics metrics;
+    private final InstantSource clock;
+
+    /** The lag found by the last pass, or empty. Only its start and end are logged. */
+    private String lastLag = "";
+
+    /** @param channel commands, which are sent through the WAL, or a subscription, whose events go straight to its executors */
+    LostRowReconciler(
+            TailraceConfig config, String channel, Duration overdue, UpkeepMetrics metrics, InstantSource clock) {
+        boolean isCommands = channel.equals(Topics.COMMANDS);
+        this.source = config.source().name();
+        this.channel = channel;
+        this.overdue = overdue;
+        this.rows = isCommands ? new OverdueCommands(config.source().tables()) : new OverdueInboxRows(config, channel);
+        this.engine = isCommands ? Optional.of(new EngineProgress(config.slot())) : Optional.empty();
+        this.lagCheck = new ConsumerLagCheck(config, channel);
+        this.metrics = metrics;
+        this.clock = clock;
+    }
+
+    /** Runs one pass. Kafka is queried only if rows are overdue. */
+    void runPass(Connection connection, StoppableSleep sleeper) throws SQLException {
+        OverdueCounts counts = rows.count(connection, overdue, InFlightRows.NONE, sleeper);
+        if (counts.rows() == 0) {
+            metrics.recordOverdue(channel, counts, false);
+            logLagChange("");
+            return;
+        }
+        ConsumerLagCheck.LagResult lagResult = checkLag(connection, sleeper);
+        if (!sleeper.sleep(Duration.ZERO)) {
+            return; // Shutdown ended the wait; do not report that as lag.
+        }
+        if (lagResult.lag().isPresent()) {
+            metrics.recordOverdue(channel, counts, true);
+            logLagChange(lagResult.lag().get());
+            return;
+        }
+        InFlightRows inFlight = lagResult.inFlight();
+        OverdueCounts lost = inFlight.isEmpty() ? counts : rows.count(connection, overdue, inFlight, sleeper);
+        if (lost.rows() == 0) {
+            metrics.recordOverdue(channel, counts, true);
+            logLagChange("the executor is still working on all overdue rows");
+            return;
+        }
+        metrics.recordOverdue(channel, lost, false);
+        logLagChange("");
+        redispatch(connection, inFlight, sleeper);
+    }
+
+    private void redispatch(Connection connection, InFlightRows inFlight, StoppableSleep sleeper) throws SQLException {
+        OverdueCounts dispatched = rows.redispatch(connection, overdue, inFlight, sleeper);
+        metrics.recordDispatched(dispatched);
+        if (dispatched.rows() > 0) {
+            LOG.warn(
+                    "Dispatched overdue rows again: source={} of={} pending={} dead={}",
+                    source,
+                    channel,
+                    dispatched.pending(),
+                    dispatched.dead());
+        }
+    }
+
+    /**
+     * Checks for lag as of half the overdue threshold ago. The other half allows for clock skew and transit time, so
+     * that a row in a busy pipeline does not count as lost.
+     */
+    private ConsumerLagCheck.LagResult checkLag(Connection connection, StoppableSleep sleeper) throws SQLException {
+        if (engine.isPresent()
+                && engine.get()
+                        .awaitConfirmed(connection, ENGINE_TIMEOUT, sleeper)
+                        .isEmpty()) {
+            return ConsumerLagCheck.LagResult.lagging("the engine has not confirmed the current WAL position");
+        }
+        return lagCheck.check(clock.millis() - overdue.toMillis() / 2);
+    }
+
+    private void logLagChange(String lag) {
+        boolean changed = lag.isEmpty() != lastLag.isEmpty();
+        if (changed && lag.isEmpty()) {
+            LOG.info("Lag no longer delays overdue rows: source={} of={}", source, channel);
+        } else if (changed) {
+            LOG.warn(
+                    "Rows are overdue because a part lags; upkeep dispatches none until it has caught up: source={} of={} {}",
+                    source,
+                    channel,
+                    lag);
+        }
+        lastLag = lag;
+    }
+}

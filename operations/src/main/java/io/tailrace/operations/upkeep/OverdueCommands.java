@@ -1,0 +1,117 @@
+package io.tailrace.operations.upkeep;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.UUID;
+
+/**
+ * Finds overdue commands and sends them to the router again as WAL control messages. Includes dead commands whose dead
+ * letter is unconfirmed. Sends 1,000 per transaction on an auto-commit connection, and does not change the rows.
+ */
+public final class OverdueCommands extends OverdueTable {
+
+    /** {@code greatest} ignores nulls. */
+    private static final String DUE = "greatest(%1$s.run_at, %1$s.not_before, %1$s.created_at)";
+
+    /** The command is leased to an external handler, or its name is paused. */
+    private static final String WAITS =
+            "(coalesce(%1$s.claimed_until >= clock_timestamp(), false) OR EXISTS (SELECT FROM <pause> p WHERE p.name = %1$s.hold))";
+
+    /** A command falls due at its run_at, but not before its transaction inserted the first command of its key. */
+    private static final String FIND = """
+            SELECT r.id, r.xmin::text::bigint, coalesce(r.place, 9223372036854775807),
+                date_part('epoch', CASE WHEN r.run_at < min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) - interval '1 s'
+                    THEN min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) ELSE greatest(r.run_at, r.created_at) END),
+                date_part('epoch', r.run_at), date_part('epoch', r.created_at)""";
+
+    /**
+     * Skips rows that are locked or have changed since they were found. Selects only the columns that the function
+     * uses, to avoid reading the payload. Uses the id index.
+     */
+    private static final String WAKE = """
+            SELECT o.status, %1$s('wake', json_populate_record(NULL::%2$s, row_to_json(o)))
+            FROM unnest(?::uuid[], ?::bigint[]) WITH ORDINALITY AS f (id, version, n),
+                LATERAL (SELECT r.status, r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
+                    FROM %2$s r WHERE r.id = f.id AND r.xmin::text::bigint = f.version FOR UPDATE SKIP LOCKED) o
+            ORDER BY f.n""";
+
+    /** Rows sorted in memory, about 45 MB. Later ones are left to the next pass. */
+    private static final int MAX_ROWS = 500_000;
+
+    private static final Comparator<Candidate> DUE_ORDER = Comparator.comparingLong(Candidate::place)
+            .thenComparingDouble(Candidate::due)
+            .thenComparingDouble(Candidate::runAt)
+            .thenComparingDouble(Candidate::created)
+            .thenComparing(Candidate::id);
+
+    private record Candidate(UUID id, long version, long place, double due, double runAt, double created) {}
+
+    private final String wake;
+
+    public OverdueCommands(TableNames names) {
+        super(
+                names.qualified(names.internalCommand()),
+                new SqlFragments(
+                        "id", "%1$s.ordering_key", DUE, WAITS.replace("<pause>", names.qualified("pause")), "true"),
+                List.of());
+        this.wake = WAKE.formatted(names.qualified("emit_control"), table);
+    }
+
+    @Override
+    public OverdueCounts redispatch(
+            Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+            throws SQLException {
+        List<Candidate> found = find(connection, overdue, inFlight, sleeper);
+        OverdueCounts dispatched = OverdueCounts.NONE;
+        for (int from = 0;
+                from < found.size() && sleeper.sleep(StoppableSleep.STATEMENT_DELAY);
+                from += TableScanner.MAX_ROWS) {
+            dispatched = dispatched.plus(send(
+                    connection, found.subList(from, Math.min(found.size(), from + TableScanner.MAX_ROWS))));
+        }
+        return dispatched;
+    }
+
+    /** Returns the commands in due order, because the send order assigns the places of commands that have none. */
+    private List<Candidate> find(Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+            throws SQLException {
+        PriorityQueue<Candidate> earliest = new PriorityQueue<>(DUE_ORDER.reversed());
+        TableScanner.scan(connection, table, sleeper, range -> {
+            Object[] parameters = parameters(connection, range, overdue, inFlight);
+            earliest.addAll(Sql.list(connection, FIND + fromClause(range), OverdueCommands::mapCandidate, parameters));
+            while (earliest.size() > MAX_ROWS) {
+                earliest.remove();
+            }
+            return Optional.empty();
+        });
+        return earliest.stream().sorted(DUE_ORDER).toList();
+    }
+
+    private OverdueCounts send(Connection connection, List<Candidate> batch) throws SQLException {
+        Array ids = Sql.array(connection, "uuid", batch, Candidate::id);
+        Array versions = Sql.array(connection, "bigint", batch, Candidate::version);
+        List<String> sent = Sql.list(connection, wake, row -> row.getString(1), ids, versions);
+        int dead = Collections.frequency(sent, "DEAD");
+        return new OverdueCounts(sent.size() - dead, dead, 0);
+    }
+
+    private static Candidate mapCandidate(ResultSet row) throws SQLException {
+        return new Candidate(
+                row.getObject(1, UUID.class),
+                row.getLong(2),
+                row.getLong(3),
+                row.getDouble(4),
+                row.getDouble(5),
+                row.getDouble(6));
+    }
+}

@@ -1,0 +1,184 @@
+package io.tailrace.operations.upkeep;
+
+import io.tailrace.broker.CheckpointWriter;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.contract.config.RetentionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.upkeep.EngineProgress.ReadHorizon;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the dead letters and finished rows of one source when their retention time has passed. Not thread-safe.
+ *
+ * <p>The steps are ordered so that the next pass can finish after a crash. A dead command is cancelled before its dead
+ * letter is removed, so that no dead row is left hidden; it is later purged like any cancelled row. A subscription's
+ * dead letter is removed first, because the replay of a cancelled inbox row would be ignored silently. Outbox and inbox
+ * rows are kept while a dead letter has their id.
+ */
+final class RetentionJob {
+
+    private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionJob.class);
+
+    private static final String OPERATOR_NAME = "retention";
+
+    private final TailraceConfig config;
+    private final RetentionConfig retention;
+    private final TableNames tables;
+    private final DeadLetterAdmin letters;
+    private final PurgeLock purgeLock;
+    private final UpkeepMetrics metrics;
+    private final InstantSource clock;
+
+    RetentionJob(TailraceConfig config, UpkeepMetrics metrics, InstantSource clock) {
+        this.config = config;
+        this.retention = config.retention();
+        this.tables = config.source().tables();
+        this.letters = new DeadLetterAdmin(config);
+        this.purgeLock = new PurgeLock(tables);
+        this.metrics = metrics;
+        this.clock = clock;
+    }
+
+    void runPass(Connection connection, StoppableSleep sleeper) throws SQLException {
+        if (!retention.dead().isZero()) {
+            expire(Topics.EVENTS);
+            expire(Topics.COMMANDS);
+            for (String subscription : config.subscriptionNames()) {
+                expire(subscription);
+            }
+            // Also cancel dead commands that have no dead letter, for example because the topic was lost.
+            long rows = RowPurger.cancelDeadCommands(connection, tables, retention.dead(), sleeper);
+            if (rows > 0) {
+                LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
+            }
+        }
+        if (!retention.done().isZero() && !executorsNeedFinishedRows()) {
+            Optional<ReadHorizon> horizon =
+                    new EngineProgress(config.slot()).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, sleeper);
+            if (!sleeper.sleep(Duration.ZERO)) {
+                return; // Shutdown ended the wait.
+            }
+            if (horizon.isEmpty()) {
+                LOG.warn(
+                        "Purge postponed because the engine has not confirmed the current WAL position: source={}",
+                        source());
+                return;
+            }
+            Optional<Boolean> deleted = purgeLock.withLock(connection, LOCK_TIMEOUT, sleeper, () -> {
+                purge(connection, horizon.get(), sleeper);
+                return true;
+            });
+            if (deleted.isEmpty() && sleeper.sleep(Duration.ZERO)) {
+                LOG.warn("Purge postponed because an operator's purge is still running: source={}", source());
+            }
+        }
+        RowPurger.deleteInsertTimes(connection, tables, sleeper);
+    }
+
+    private void purge(Connection connection, ReadHorizon horizon, StoppableSleep sleeper) throws SQLException {
+        Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
+        letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
+        purge(connection, RowPurger.ofCommands(tables, Optional.empty()), retention.done(), horizon, Set.of(), sleeper);
+        purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper);
+        // The outbox comes last: it may be partitioned, and missing privileges on a partition end the pass.
+        purge(connection, RowPurger.ofEvents(tables), retention.done(), horizon, letters, sleeper);
+    }
+
+    private void expire(String channel) {
+        Replay.OperatorRequest request = new Replay.OperatorRequest(
+                        UUID.randomUUID().toString(), OPERATOR_NAME, false)
+                .because("dead for longer than retention.dead");
+        Replay.ActionReport report =
+                letters.expire(channel, sourceFilter(), clock.instant().minus(retention.dead()), request);
+        long removed = report.count(Replay.Outcome.CLEARED);
+        metrics.recordExpired(channel, removed);
+        if (removed > 0) {
+            LOG.warn(
+                    "Dead letters older than retention.dead were deleted: source={} of={} letters={}",
+                    source(),
+                    channel,
+                    removed);
+        }
+        if (report.completion() != Replay.Completion.COMPLETE) {
+            LOG.info(
+                    "Dead letter expiry of {} is incomplete and continues in the next pass: source={} {} {}",
+                    channel,
+                    source(),
+                    report.completion(),
+                    report.because());
+        }
+    }
+
+    private void purge(
+            Connection connection,
+            RowPurger rows,
+            Duration age,
+            ReadHorizon horizon,
+            Set<UUID> idsToKeep,
+            StoppableSleep sleeper)
+            throws SQLException {
+        long removed = rows.delete(connection, age, horizon, idsToKeep, sleeper);
+        metrics.recordPurged(rows.table(), removed);
+        if (removed > 0) {
+            LOG.warn("Purged finished rows: source={} table={} rows={}", source(), rows.table(), removed);
+        }
+    }
+
+    /**
+     * Returns the row ids of dead letters of all sources. An id of another source or subscription at worst keeps a row
+     * longer.
+     */
+    private Set<UUID> deadLetterRowIds(List<String> channels) {
+        Set<UUID> ids = new HashSet<>();
+        for (String channel : channels) {
+            letters.rowIds(channel)
+                    .forEach(rowId -> OperatorDatabase.parseUuid(rowId).ifPresent(ids::add));
+        }
+        return ids;
+    }
+
+    private DeadLetterFilter sourceFilter() {
+        return DeadLetterFilter.ALL.withSources(Set.of(config.ceSource()));
+    }
+
+    private String source() {
+        return config.source().name();
+    }
+
+    /** An executor that reads a record again recognizes it by its finished row. */
+    private boolean executorsNeedFinishedRows() {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            for (OffsetCheckpoint checkpoint : CheckpointWriter.executorCheckpoints(config)) {
+                if (checkpoint.needsFinishedRows(admin)) {
+                    LOG.warn(
+                            "Finished rows are kept until group {} has caught up after its offsets expired",
+                            checkpoint.group());
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package io.tailrace.operations.upkeep;
+
+import io.tailrace.contract.failure.FailureKind;
+import io.tailrace.contract.failure.SqlStates;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.upkeep.EngineProgress.ReadHorizon;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Deletes the finished rows of one table once they are old enough and the engine has read them. Deletes up to 1,000
+ * rows per transaction, and fewer after a timeout. Needs an auto-commit connection and takes row locks. Not
+ * thread-safe.
+ */
+public final class RowPurger {
+
+    private static final String OLDER_THAN = "%s < clock_timestamp() - ? * interval '1 millisecond'";
+
+    /**
+     * Matches rows that committed before the snapshot with the given xmin. A transaction id too old to compare appears
+     * recent, so its row is kept.
+     */
+    private static final String READ_BY_ENGINE = "age(t.xmin) > age(?::text::xid)";
+
+    private static final String FIND = """
+            SELECT t.ctid::text, t.%2$s FROM ONLY %1$s t
+            WHERE t.ctid > ?::tid AND t.ctid < ?::tid AND %3$s AND %4$s LIMIT %5$s""";
+
+    /** Repeats all conditions, because the ctid may have been reused by another row. */
+    private static final String DELETE =
+            "DELETE FROM ONLY %1$s t WHERE t.ctid = ANY (?::tid[]) AND t.%2$s = ANY (?) AND %3$s AND %4$s";
+
+    private static final String INSERTED =
+            "coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = t.id AND d.occurred_at = t.occurred_at), t.occurred_at)";
+
+    private static final String DELETE_INSERT_TIMES = """
+            DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
+                AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.id AND o.occurred_at = t.occurred_at)""";
+
+    private static final String CANCEL_DEAD = """
+            UPDATE ONLY %1$s d SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL
+            WHERE d.status = 'DEAD' AND NOT d.halts AND d.ctid = ANY (ARRAY(
+                SELECT c.ctid FROM ONLY %1$s c WHERE c.ctid > ?::tid AND c.ctid < ?::tid
+                    AND c.status = 'DEAD' AND NOT c.halts AND c.failed_at < clock_timestamp() - ? * interval '1 millisecond'
+                    LIMIT %2$s FOR UPDATE SKIP LOCKED))""";
+
+    private static final String NO_REPLICA_IDENTITY = "55000";
+
+    private final String schema;
+    private final String unqualifiedName;
+    private final String table;
+    private final String id;
+    private final String condition;
+
+    /** The number of age parameters in the condition. */
+    private final int ageParameterCount;
+
+    private final Optional<String> name;
+
+    /** Rows per DELETE; halved after a timeout. */
+    private int batchSize = TableScanner.MAX_ROWS;
+
+    private RowPurger(
+            TableNames names,
+            String unqualifiedName,
+            String id,
+            String condition,
+            int ageParameterCount,
+            Optional<String> name) {
+        this.schema = TableNames.quoted(names.schema());
+        this.unqualifiedName = unqualifiedName;
+        this.table = names.qualified(unqualifiedName);
+        this.id = id;
+        this.condition = condition;
+        this.ageParameterCount = ageParameterCount;
+        this.name = name;
+    }
+
+    /** Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. */
+    public static RowPurger ofEvents(TableNames names) {
+        return new RowPurger(
+                names,
+                names.outbox(),
+                "id",
+                OLDER_THAN.formatted(INSERTED.formatted(names.qualified("event_insert_time"))),
+                1,
+                Optional.empty());
+    }
+
+    /**
+     * Purges completed and cancelled commands by completion time. {@code run_at} must be old too, because a scheduled
+     * command's record may still reach an executor, which needs the row.
+     *
+     * @param name a LIKE pattern; empty for all
+     */
+    public static RowPurger ofCommands(TableNames names, Optional<String> name) {
+        String condition =
+                "t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER_THAN.formatted("t.completed_at") + " AND ("
+                        + OLDER_THAN.formatted("t.run_at") + " OR t.run_at = 'infinity')"
+                        + (name.isPresent() ? " AND t.command_name LIKE ?" : "");
+        return new RowPurger(names, names.internalCommand(), "id", condition, 2, name);
+    }
+
+    /**
+     * Purges completed and cancelled inbox rows by completion time, and dead ones by failure time. Keeps rows that stop
+     * their key. The caller must exclude rows that have a dead letter.
+     */
+    public static RowPurger ofInbox(TableNames names) {
+        String condition = "(t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER_THAN.formatted("t.completed_at")
+                + " OR t.status = 'DEAD' AND NOT t.halts AND " + OLDER_THAN.formatted("t.failed_at") + ")";
+        return new RowPurger(names, TableNames.DELIVERY, "event_id", condition, 2, Optional.empty());
+    }
+
+    /** Deletes the insert times of events that are gone, also of those whose partition was dropped. */
+    public static void deleteInsertTimes(Connection connection, TableNames names, StoppableSleep sleeper)
+            throws SQLException {
+        TableScanner.scan(connection, names.qualified("dated_event"), sleeper, range -> {
+            String sql = DELETE_INSERT_TIMES.formatted(range.table(), names.qualified(names.outbox()));
+            Sql.run(connection, sql, range.after(), range.before());
+            return Optional.empty();
+        });
+    }
+
+    /**
+     * Cancels commands that have been dead for the given time, unless they are locked or stop their key. Returns their
+     * number.
+     */
+    public static long cancelDeadCommands(Connection connection, TableNames names, Duration age, StoppableSleep sleeper)
+            throws SQLException {
+        AtomicLong rows = new AtomicLong();
+        TableScanner.scan(connection, names.qualified(names.internalCommand()), sleeper, range -> {
+            String sql = CANCEL_DEAD.formatted(range.table(), TableScanner.MAX_ROWS);
+            int changed = Sql.run(connection, sql, range.after(), range.before(), age.toMillis());
+            rows.addAndGet(changed);
+            // Cancelled rows no longer match, so repeat the range from its start.
+            return changed == TableScanner.MAX_ROWS ? Optional.of(range.after()) : Optional.empty();
+        });
+        return rows.get();
+    }
+
+    public String table() {
+        return unqualifiedName;
+    }
+
+    private record Candidate(String ctid, UUID id) {}
+
+    /**
+     * Deletes the eligible rows and returns their number. Returns early on shutdown.
+     *
+     * @param age the minimum age
+     * @param horizon only rows committed before this point are deleted
+     */
+    public long delete(
+            Connection connection, Duration age, ReadHorizon horizon, Set<UUID> idsToKeep, StoppableSleep sleeper)
+            throws SQLException {
+        AtomicLong deleted = new AtomicLong();
+        TableScanner.scan(connection, table, sleeper, range -> {
+            List<Candidate> found = find(connection, range, age, horizon);
+            List<Candidate> unneeded =
+                    found.stream().filter(row -> !idsToKeep.contains(row.id())).toList();
+            deleted.addAndGet(deleteInBatches(connection, range, unneeded, age, horizon, sleeper));
+            return TableScanner.resumeAfter(found, Candidate::ctid);
+        });
+        return deleted.get();
+    }
+
+    /** Counts the rows that {@link #delete} would remove. */
+    public long count(Connection connection, Duration age, ReadHorizon horizon, StoppableSleep sleeper)
+            throws SQLException {
+        AtomicLong counted = new AtomicLong();
+        TableScanner.scan(connection, table, sleeper, range -> {
+            List<Candidate> found = find(connection, range, age, horizon);
+            counted.addAndGet(found.size());
+            return TableScanner.resumeAfter(found, Candidate::ctid);
+        });
+        return counted.get();
+    }
+
+    /** Retries with half the rows after a timeout, because application triggers and foreign keys can make deletes slow. */
+    private long deleteInBatches(
+            Connection connection,
+            TableScanner.PageRange range,
+            List<Candidate> found,
+            Duration age,
+            ReadHorizon horizon,
+            StoppableSleep sleeper)
+            throws SQLException {
+        String sql = DELETE.formatted(range.table(), id, condition, READ_BY_ENGINE);
+        int all = found.size();
+        int from = 0;
+        long deleted = 0;
+        while (from < all) {
+            int to = Math.min(from + batchSize, all);
+            try {
+                Array ctids = Sql.array(connection, "text", found.subList(from, to), Candidate::ctid);
+                Array ids = Sql.array(connection, "uuid", found.subList(from, to), Candidate::id);
+                deleted += Sql.run(connection, sql, parameters(ctids, ids, age, horizon));
+                from = to;
+            } catch (SQLException e) {
+                if (NO_REPLICA_IDENTITY.equals(e.getSQLState()) && setReplicaIdentity(connection)) {
+                    continue;
+                }
+                if (SqlStates.kindOf(e.getSQLState()).orElse(null) != FailureKind.TIMEOUT || to - from == 1) {
+                    throw e;
+                }
+                batchSize = (to - from) / 2;
+                if (!sleeper.sleep(StoppableSleep.STATEMENT_DELAY)) {
+                    break;
+                }
+            }
+        }
+        return deleted;
+    }
+
+    /**
+     * A new partition has no replica identity, and needs one if another tool publishes its deletes. Returns whether a
+     * table was changed.
+     */
+    private boolean setReplicaIdentity(Connection connection) throws SQLException {
+        return Sql.first(connection, "SELECT " + schema + ".set_replica_identity()", row -> true)
+                .isPresent();
+    }
+
+    private List<Candidate> find(Connection connection, TableScanner.PageRange range, Duration age, ReadHorizon horizon)
+            throws SQLException {
+        String sql = FIND.formatted(range.table(), id, condition, READ_BY_ENGINE, TableScanner.MAX_ROWS);
+        Object[] parameters = parameters(range.after(), range.before(), age, horizon);
+        return Sql.list(
+                connection, sql, row -> new Candidate(row.getString(1), row.getObject(2, UUID.class)), parameters);
+    }
+
+    /** Two parameters that select rows, and then those of the conditions. */
+    private Object[] parameters(Object first, Object second, Duration age, ReadHorizon horizon) {
+        List<Object> all = new ArrayList<>(List.of(first, second));
+        all.addAll(Collections.nCopies(ageParameterCount, age.toMillis()));
+        name.ifPresent(all::add);
+        all.add(Long.toString(horizon.xmin()));
+        return all.toArray();
+    }
+}

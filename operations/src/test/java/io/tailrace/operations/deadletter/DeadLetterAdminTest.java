@@ -1,0 +1,294 @@
+package io.tailrace.operations.deadletter;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.deadletter.Replay.ActionReport;
+import io.tailrace.operations.deadletter.Replay.Completion;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.errors.ProducerFencedException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
+class DeadLetterAdminTest {
+
+    private static final OperatorRequest REQUEST = new OperatorRequest("replay-1", "somebody", false);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private Stack stack;
+    private TailraceConfig config;
+    private DeadLetterFixture dlq;
+    private DeadLetterAdmin deadLetters;
+
+    @BeforeEach
+    void topics(Stack stack) {
+        this.stack = stack;
+        config = DeadLetterFixture.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "nowhere");
+        dlq = new DeadLetterFixture(config);
+        deadLetters = new DeadLetterAdmin(config);
+    }
+
+    @Test
+    void filterRequiresAllCriteriaToMatch() {
+        dlq.addEvents(20, 4);
+        assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).hasSize(20);
+        assertThat(ids(select(Set.of("row-3", "row-7", "row-9"), "no-route", "sales.*", "key-3", 10)))
+                .containsExactly("row-3", "row-7");
+        assertThat(ids(select(Set.of(), "no-route", "sales.order-placed", "key-1", 2)))
+                .containsExactly("row-1", "row-5");
+        assertThat(select(Set.of(), "malformed", "sales.*", "key-1", 2)).isEmpty();
+        assertThat(select(Set.of(), "no-route", "sale.*", "key-1", 2)).isEmpty();
+        assertThat(deadLetters.find(Topics.EVENTS, "row-3")).get().satisfies(letter -> {
+            assertThat(letter.reason()).isEqualTo("no-route");
+            assertThat(letter.orderingKey()).contains("key-3");
+            assertThat(letter.attempts()).isEqualTo(2);
+        });
+        assertThat(deadLetters.find(Topics.EVENTS, "row-99")).isEmpty();
+    }
+
+    @Test
+    void pagesOmitPayloadsAndCursorSurvivesRemovedLetter() {
+        dlq.addEvents(7, 2);
+        List<String> inOrder = ids(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL));
+        DeadLetterAdmin.Page first = deadLetters.page(Topics.EVENTS, DeadLetterFilter.ALL, Optional.empty(), 3);
+        assertThat(first.letters()).hasSize(3).allSatisfy(summary -> {
+            assertThat(summary.value().length()).isZero();
+            assertThat(summary.payloadBytes()).isEqualTo("{\"n\":1}".length());
+        });
+        List<String> seen = new java.util.ArrayList<>(idsOf(first));
+        deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of(seen.get(2))), REQUEST);
+        DeadLetterAdmin.Page second = deadLetters.page(Topics.EVENTS, DeadLetterFilter.ALL, first.next(), 3);
+        seen.addAll(idsOf(second));
+        DeadLetterAdmin.Page last = deadLetters.page(Topics.EVENTS, DeadLetterFilter.ALL, second.next(), 3);
+        seen.addAll(idsOf(last));
+        assertThat(last.next()).isEmpty();
+        assertThat(seen).isEqualTo(inOrder);
+        assertThatThrownBy(() -> deadLetters.page(Topics.EVENTS, DeadLetterFilter.ALL, Optional.of("foreign"), 3))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    private static List<String> idsOf(DeadLetterAdmin.Page page) {
+        return page.letters().stream().map(summary -> summary.rowId()).toList();
+    }
+
+    @Test
+    void replayWritesEachRowOnceInKeyOrderAndRemovesLetters() {
+        dlq.addEvents(100, 1);
+        ActionReport report = deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 7);
+        assertThat(report.count(Outcome.REPLAYED)).isEqualTo(100);
+        assertThat(report.completion()).isEqualTo(Completion.COMPLETE);
+        assertThat(retried().stream().map(record -> TopicReader.text(record.value())))
+                .containsExactlyElementsOf(IntStream.range(0, 100)
+                        .mapToObj(n -> "{\"n\":" + n + "}")
+                        .toList());
+        assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).isEmpty();
+    }
+
+    @Test
+    void replayKeepsErrorHeadersAndResetsAttempts() {
+        dlq.add(Topics.EVENTS, "row-1", null, "null", "");
+        deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
+        ConsumerRecord<byte[], byte[]> replay = retried().get(0);
+        assertThat(TopicReader.text(replay.key())).isEqualTo("row-1");
+        assertThat(replay.value()).isNull();
+        assertThat(TopicReader.headers(replay))
+                .containsEntry("tailrace-kind", "replay")
+                .containsEntry("tailrace-attempt", "0")
+                .containsEntry("tailrace-reason", "no-route")
+                .containsEntry("tailrace-error-message", "no route takes it")
+                .containsEntry("tailrace-first-failed-at", "1700000000000")
+                .containsEntry("tailrace-seq", "1:0")
+                .containsEntry("tailrace-replay-id", "replay-1")
+                .containsEntry("tailrace-replay-count", "1")
+                .containsEntry("tailrace-replay-by", "somebody")
+                .containsEntry("colour", "blue")
+                .doesNotContainKey("tailrace-error-stack");
+    }
+
+    @Test
+    void replayKeepsLetterWhosePayloadIsUnavailable() {
+        dlq.add(Topics.EVENTS, "row-1", "k", "omitted", "");
+        ActionReport report = deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
+        assertThat(report.count(Outcome.PAYLOAD_OMITTED)).isEqualTo(1);
+        assertThat(retried()).isEmpty();
+        assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).hasSize(1);
+    }
+
+    @Test
+    void replayRefusesRowMalformedAtCapture() {
+        dlq.addMalformed(Topics.EVENTS, "row-1", "capture");
+        dlq.addMalformed(Topics.EVENTS, "row-2", "decide");
+        ActionReport dry =
+                deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, new OperatorRequest("dry", "somebody", true));
+        assertThat(dry.rows())
+                .extracting(Replay.LetterResult::text)
+                .containsExactlyInAnyOrder("malformed: insert a corrected row", "would-replay");
+        ActionReport report = deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
+        assertThat(report.rows())
+                .extracting(Replay.LetterResult::text)
+                .containsExactlyInAnyOrder("malformed: insert a corrected row", "replayed");
+        assertThat(report.isDone()).isFalse();
+        assertThat(retried()).hasSize(1);
+        assertThat(ids(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL))).containsExactly("row-1");
+    }
+
+    @Test
+    void discardRemovesLetterAndWritesAuditRecord() {
+        dlq.addEvents(3, 1);
+        OperatorRequest dry = new OperatorRequest("dry", "somebody", true);
+        assertThat(deadLetters.discard(Topics.EVENTS, Set.of("row-1"), dry).rows())
+                .extracting(Replay.LetterResult::text)
+                .containsExactly("would-clear: discarded");
+        assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).hasSize(3);
+        assertThat(stack.reader().uncommitted().read(config.topicNames().operations()))
+                .isEmpty();
+        assertThat(deadLetters
+                        .discard(Topics.EVENTS, Set.of("row-1", "row-9"), REQUEST.because("inserted anew"))
+                        .rows())
+                .extracting(Replay.LetterResult::text)
+                .containsExactly("cleared: discarded");
+        assertThat(ids(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL))).containsExactly("row-0", "row-2");
+        assertThat(retried()).singleElement().satisfies(control -> {
+            assertThat(TopicReader.text(control.key())).isEqualTo("key-0");
+            assertThat(TopicReader.headers(control))
+                    .as("the router is asked to unblock the key")
+                    .containsEntry("tailrace-kind", "control")
+                    .containsEntry("tailrace-control", "discard")
+                    .containsEntry("tailrace-turn", "0")
+                    .containsEntry("tailrace-seq", "1:1")
+                    .containsEntry("ce_id", "row-1");
+        });
+        assertThat(stack.reader().read(config.topicNames().operations()))
+                .extracting(record -> TopicReader.text(record.value()))
+                .containsExactly(
+                        "cleared (discarded): of=events row=row-1 reason=no-route by=somebody why=inserted anew");
+    }
+
+    @Test
+    void dryRunWritesNothing() throws Exception {
+        dlq.addEvents(10, 2);
+        OperatorRequest dry = new OperatorRequest("dry", "somebody", true);
+        assertThat(deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, dry).count(Outcome.WOULD_REPLAY))
+                .isEqualTo(10);
+        assertThat(stack.reader().uncommitted().read(config.topicNames().retry(Topics.EVENTS)))
+                .isEmpty();
+        assertThat(stack.reader().uncommitted().read(config.topicNames().deadLetters(Topics.EVENTS)))
+                .hasSize(10);
+        try (var admin = stack.admin()) {
+            assertThat(admin.listTransactions().all().get())
+                    .noneMatch(listing -> listing.transactionalId()
+                            .startsWith(config.namespace().value()));
+        }
+    }
+
+    @Test
+    void replayRepeatedAfterKillDeliversEachRowOnce() {
+        dlq.addEvents(1000, 10);
+        try (ChildJvm operator = ChildJvm.of(ReplayProcess.class)
+                .arguments(stack.namespace(), stack.bootstrapServers(), "3")
+                .start()) {
+            stack.reader().awaitCount(60, TIMEOUT, config.topicNames().retry(Topics.EVENTS));
+            operator.kill();
+            assertThat(operator.output()).doesNotContain("done");
+        }
+        ActionReport second = deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
+        assertThat(second.count(Outcome.REPLAYED)).isBetween(1L, 940L);
+        assertEachRowOnceInOrder(1000);
+    }
+
+    @Test
+    @Tag("ci")
+    void secondOperatorFencesFirstWithoutDuplicates() {
+        dlq.addEvents(1000, 10);
+        CompletableFuture<ActionReport> first = CompletableFuture.supplyAsync(
+                () -> deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 3));
+        stack.reader().awaitCount(60, TIMEOUT, config.topicNames().retry(Topics.EVENTS));
+        ActionReport second = deadLetters.replay(
+                Topics.EVENTS, DeadLetterFilter.ALL, new OperatorRequest("replay-2", "another", false), 50);
+        ActionReport fenced = first.join();
+        assertThat(second.completion()).isEqualTo(Completion.COMPLETE);
+        assertThat(fenced.completion()).isEqualTo(Completion.FENCED);
+        assertThat(fenced.remaining()).isPositive();
+        assertThat(fenced.rows().size() + fenced.remaining()).isEqualTo(1000);
+        assertEachRowOnceInOrder(1000);
+    }
+
+    @Test
+    void abortsOpenTransactionOfStalledOperatorBeforeReading() {
+        dlq.addEvents(10, 2);
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put("transactional.id", config.namespace().replayTransactionalId(Topics.EVENTS));
+        try (KafkaProducer<byte[], byte[]> stopped = new KafkaProducer<>(settings)) {
+            stopped.initTransactions();
+            stopped.beginTransaction();
+            for (DeadLetter letter : deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)) {
+                new DeadLetterActionRecords(config, REQUEST).replay(letter).forEach(stopped::send);
+            }
+            stopped.flush();
+            assertThat(deadLetters
+                            .replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST)
+                            .count(Outcome.REPLAYED))
+                    .isEqualTo(10);
+            assertThatThrownBy(stopped::commitTransaction).isInstanceOf(ProducerFencedException.class);
+        }
+        assertEachRowOnceInOrder(10);
+    }
+
+    private void assertEachRowOnceInOrder(int count) {
+        // A commit returns before its markers reach every partition, and consumers wait for the markers.
+        stack.reader().awaitCount(count, TIMEOUT, config.topicNames().retry(Topics.EVENTS));
+        List<ConsumerRecord<byte[], byte[]>> retried = retried();
+        assertThat(retried.stream().map(record -> TopicReader.header(record, "ce_id")))
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(0, count).mapToObj(n -> "row-" + n).toList());
+        retried.stream()
+                .collect(groupingBy(
+                        record -> String.valueOf(TopicReader.text(record.key())),
+                        mapping(record -> number(record), toList())))
+                .forEach((key, numbers) -> assertThat(numbers).as(key).isSorted());
+        assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).isEmpty();
+    }
+
+    private static int number(ConsumerRecord<byte[], byte[]> record) {
+        return Integer.parseInt(
+                String.valueOf(TopicReader.header(record, "ce_id")).substring(4));
+    }
+
+    private List<ConsumerRecord<byte[], byte[]>> retried() {
+        return stack.reader().read(config.topicNames().retry(Topics.EVENTS));
+    }
+
+    private List<DeadLetter> select(Set<String> rows, String reason, String name, String key, int limit) {
+        return deadLetters.list(
+                Topics.EVENTS,
+                new DeadLetterFilter(rows, Optional.of(reason), Optional.of(name), Optional.of(key), limit));
+    }
+
+    private static List<String> ids(List<DeadLetter> letters) {
+        return letters.stream().map(DeadLetter::rowId).toList();
+    }
+}

@@ -1,0 +1,179 @@
+package io.tailrace.client;
+
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Origin;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a list of events or commands with as few SQL statements as possible. One row is bound as plain parameters,
+ * several rows as one array per column. Not thread-safe.
+ */
+final class RowBatch {
+
+    /** A statement in its single-row and multi-row forms. Both return one result per row, in input order. */
+    record BatchSql(String singleRow, String multiRow) {
+
+        /**
+         * Column aliases. {@code number} is an event's version or a command's attempt limit; {@code n} is the row
+         * number.
+         */
+        private static final String ALIASES = """
+                AS r (id, name, number, key, payload, content_type, headers, instant, delay, dedup_key, on_duplicate, payload_binary, n),
+                (VALUES (?::text, ?::text, ?::text, ?::text, ?::text, ?::text))
+                    AS o (tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)""";
+
+        private static final String SINGLE_ROW = "(VALUES (" + "?::text, ".repeat(11) + "?::bytea, 1)) " + ALIASES;
+        private static final String MULTI_ROW =
+                "unnest(" + "?::text[], ".repeat(11) + "?::bytea[]) WITH ORDINALITY " + ALIASES;
+
+        /** @param format reads from {@code :rows}, sorts with {@code :order}, and has no JDBC parameters of its own */
+        static BatchSql of(String format, Object... arguments) {
+            return new BatchSql(
+                    format.replace(":rows", SINGLE_ROW).replace(":order", "").formatted(arguments),
+                    format.replace(":rows", MULTI_ROW)
+                            .replace(":order", "ORDER BY n")
+                            .formatted(arguments));
+        }
+    }
+
+    /** The columns that both tables have. */
+    static final String COLUMNS = """
+            ordering_key, payload, payload_binary, content_type, headers, tenant_id, user_id, user_roles, correlation_id, causation_id,
+                traceparent""";
+
+    /** The values of {@link #COLUMNS}. */
+    static final String VALUES = """
+            key, payload::json, payload_binary, content_type, json_object(headers::text[]), tenant_id, user_id, user_roles, correlation_id,
+                causation_id, traceparent""";
+
+    /** The same values and the id, as arguments of a function. */
+    static final String ARGUMENTS = """
+            id => id::uuid, ordering_key => key, payload => payload::json, payload_binary => payload_binary, content_type => content_type,
+                headers => json_object(headers::text[]), tenant_id => tenant_id, user_id => user_id, user_roles => user_roles,
+                correlation_id => correlation_id, causation_id => causation_id, traceparent => traceparent""";
+
+    /** A new statement starts at either limit, which bounds the memory use of driver and server. */
+    private static final int MAX_ROWS = 5_000;
+
+    private static final long MAX_BYTES = 4L << 20;
+
+    interface ResultMapper<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    private record RowValues(
+            List<@Nullable String> texts, @Nullable Bytes binary) {
+        long size() {
+            long size = binary == null ? 0 : binary.length();
+            for (String text : texts) {
+                size += text == null ? 0 : text.length();
+            }
+            return size;
+        }
+    }
+
+    private final List<RowValues> rows = new ArrayList<>();
+    private boolean allowsAutocommit = true;
+
+    void add(RowName name, OptionalInt number, Content content, RunAt runAt, Command.@Nullable Dedup dedup) {
+        Payload payload = content.payload();
+        allowsAutocommit &= content.standsAlone();
+        rows.add(new RowValues(
+                Arrays.<@Nullable String>asList(
+                        Objects.toString(content.id(), null),
+                        name.text(),
+                        number.isEmpty() ? null : Integer.toString(number.getAsInt()),
+                        content.key(),
+                        payload.json(),
+                        payload.contentType(),
+                        arrayLiteral(content.headers()),
+                        runAt.instant(),
+                        runAt.delay(),
+                        dedup == null ? null : dedup.key(),
+                        dedup == null ? null : dedup.onDuplicate().sqlValue()),
+                payload.binary()));
+    }
+
+    <T> List<T> write(Connection connection, BatchSql sql, Origin origin, ResultMapper<T> reader) throws SQLException {
+        if (!allowsAutocommit && connection.getAutoCommit()) {
+            throw new IllegalStateException(
+                    "the connection is in autocommit mode, so the row would commit separately from the application's changes;"
+                            + " call setAutoCommit(false) first, or call standingAlone() on the row to allow this");
+        }
+        List<T> results = new ArrayList<>(rows.size());
+        try (PreparedStatement statement =
+                connection.prepareStatement(rows.size() == 1 ? sql.singleRow() : sql.multiRow())) {
+            int from = 0;
+            while (from < rows.size()) {
+                int to = endOfStatement(from);
+                bind(statement, rows.subList(from, to), origin);
+                try (ResultSet result = statement.executeQuery()) {
+                    while (result.next()) {
+                        results.add(reader.read(result));
+                    }
+                }
+                from = to;
+            }
+        }
+        return List.copyOf(results);
+    }
+
+    private int endOfStatement(int from) {
+        int to = from;
+        long size = 0;
+        while (to < rows.size() && to - from < MAX_ROWS && size < MAX_BYTES) {
+            size += rows.get(to++).size();
+        }
+        return to;
+    }
+
+    private void bind(PreparedStatement statement, List<RowValues> chunk, Origin origin) throws SQLException {
+        byte[][] binaries = chunk.stream()
+                .map(row -> row.binary() == null ? null : row.binary().array())
+                .toArray(byte[][]::new);
+        int position = 0;
+        if (rows.size() == 1) {
+            for (String text : chunk.get(0).texts()) {
+                statement.setString(++position, text);
+            }
+            statement.setBytes(++position, binaries[0]);
+        } else {
+            while (position < chunk.get(0).texts().size()) {
+                int column = position;
+                Object[] texts =
+                        chunk.stream().map(row -> row.texts().get(column)).toArray(String[]::new);
+                statement.setArray(++position, statement.getConnection().createArrayOf("text", texts));
+            }
+            statement.setArray(++position, statement.getConnection().createArrayOf("bytea", binaries));
+        }
+        statement.setString(++position, origin.tenantId());
+        statement.setString(++position, origin.userId());
+        statement.setString(++position, origin.userRoles());
+        statement.setString(++position, origin.correlationId());
+        statement.setString(++position, origin.causationId());
+        statement.setString(++position, origin.traceparent());
+    }
+
+    /** Encodes alternating names and values as an array literal, because PostgreSQL has no ragged arrays. */
+    private static @Nullable String arrayLiteral(Map<String, String> headers) {
+        return headers.isEmpty()
+                ? null
+                : headers.entrySet().stream()
+                        .flatMap(header -> Stream.of(header.getKey(), header.getValue()))
+                        .map(text -> text.replace("\\", "\\\\").replace("\"", "\\\""))
+                        .collect(Collectors.joining("\",\"", "{\"", "\"}"));
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Composes the router's output: routed events, dispatched rows, dead letters and audit copies. Secrets are removed from the last two.
- * Nothing here sends or stores.
- */
-@NullMarked
-package io.tailrace.router.deliver;
-
-import org.jspecify.annotations.NullMarked;

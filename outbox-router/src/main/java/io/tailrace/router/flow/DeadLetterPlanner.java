@@ -1,0 +1,113 @@
+package io.tailrace.router.flow;
+
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.decode.MalformedRecord;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.output.DeadLetterCause;
+import io.tailrace.router.output.DeadLetterFactory;
+import io.tailrace.router.output.RecordRedactor;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Plans the dead letters of one channel. Each is counted and logged once it is sent. */
+final class DeadLetterPlanner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DeadLetterPlanner.class);
+
+    private final String channel;
+    private final TaskView task;
+    private final DeadLetterFactory factory;
+
+    DeadLetterPlanner(String channel, TaskView task) {
+        this.channel = channel;
+        this.task = task;
+        this.factory = new DeadLetterFactory(task.topics.deadLetters(channel), task.policies.deadLetterFormat());
+    }
+
+    Plan plan(RawRecord record, String rowId, DeadLetterCause cause) {
+        RecordRedactor redactor = task.policies.redactor();
+        DeadLetterCause masked = cause.with(redactor.forDeadLetter(channel, record, cause.error()));
+        RawRecord redacted = withDestination(redactor.forDeadLetter(channel, record));
+        return Plan.send(factory.create(redacted, rowId, masked, task.now()), () -> report(record, rowId, cause));
+    }
+
+    Plan plan(MalformedRecord row, int attempts) {
+        return plan(row.record(), row.rowId(), DeadLetterCause.of(row, attempts));
+    }
+
+    /** Plans the dead letter of a control record whose action comes from a newer release. */
+    Plan planUnknownAction(DecodedRecord control) {
+        String problem = "control action '%s' is not known to this release: upgrade the router and repeat the action"
+                .formatted(SafeText.of(control.action()));
+        return planKeyedByOrigin(
+                control.record(), Reason.MALFORMED, ErrorDetails.of("UnknownAct", problem), control.seq());
+    }
+
+    /**
+     * Plans the dead letter of an unreadable control record or reply. The row is not retried immediately, because the
+     * executor would repeat the reply in a tight loop.
+     */
+    Plan planUnreadable(MalformedRecord message) {
+        return planKeyedByOrigin(message.record(), message.reason(), message.error(), message.seq());
+    }
+
+    /** Keyed by topic, partition and offset. Under the row's id it would replace the row's own dead letter. */
+    private Plan planKeyedByOrigin(RawRecord record, Reason reason, ErrorDetails error, @Nullable Place seq) {
+        return plan(record, record.origin(), new DeadLetterCause(reason, 0, error, "control", seq));
+    }
+
+    /** Deletes the dead letter of a row. */
+    Plan planTombstone(DecodedRecord row) {
+        return Plan.send(factory.tombstone(row.rowId(), row.record().headers()));
+    }
+
+    /**
+     * Adds the informational destination header. Errors are only logged, because the same routing bug may be the cause
+     * of this dead letter.
+     */
+    private RawRecord withDestination(RawRecord record) {
+        Headers headers = record.headers().without(HeaderName.DESTINATION);
+        try {
+            return record.with(destinationOf(headers)
+                    .map(topic -> headers.with(HeaderName.DESTINATION, topic))
+                    .orElse(headers));
+        } catch (RuntimeException e) {
+            LOG.warn("Cannot determine the row's destination; its dead letter is written without it: {}", e.toString());
+            return record.with(headers);
+        }
+    }
+
+    private Optional<String> destinationOf(Headers headers) {
+        return switch (channel) {
+            case Topics.EVENTS -> task.decider.destinationOf(headers);
+            case Topics.COMMANDS -> Optional.of(task.topics.commands());
+            // The event of a subscription has reached its topic already.
+            default -> Optional.empty();
+        };
+    }
+
+    private void report(RawRecord record, String rowId, DeadLetterCause cause) {
+        task.metrics.recordDeadLetter(channel, cause.reason());
+        Bytes key = record.key();
+        LOG.error(
+                "Dead letter: rowId={} key={} reason={} attempts={} name={} stage={} topic={}; it waits there until it is"
+                        + " replayed or discarded",
+                SafeText.of(rowId),
+                SafeText.of(key == null ? "" : key.utf8()),
+                cause.reason(),
+                cause.attempts(),
+                SafeText.of(record.text(HeaderName.CE_TYPE)),
+                cause.stage(),
+                factory.topic());
+    }
+}

@@ -1,0 +1,113 @@
+package io.tailrace.router.flow;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.lane.WorkBudget;
+import io.tailrace.router.output.OutgoingRecord;
+import io.tailrace.router.state.DueEntry;
+import io.tailrace.router.state.HistorySection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds a task's flow for each subscription, and postpones or deletes the waiting rows of removed subscriptions. For
+ * use by one stream thread.
+ */
+final class SubscriptionFlows {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionFlows.class);
+
+    private static final long MIN_WAIT_MILLIS = 60_000;
+    private static final long MAX_WAIT_MILLIS = 24 * 3_600_000L;
+
+    /** Each row is read before it is deleted, and a transaction must stay short. */
+    private static final int ROWS_PER_REQUEST = 500;
+
+    private final TaskView task;
+    private final List<String> configured;
+    private final HistorySection section;
+    private final Map<String, SubscriptionFlow> flows = new HashMap<>();
+    private final Map<String, Long> absentSince = new HashMap<>();
+
+    SubscriptionFlows(TaskView task, List<String> configured) {
+        this.task = task;
+        this.configured = configured;
+        this.section = new HistorySection(task.history, HistorySection.Section.ABSENT_SUBSCRIPTIONS);
+        section.forEachValue(in -> absentSince.put(in.readString(), in.readLong()));
+    }
+
+    /** Serves the configured subscriptions. May write to the stores. */
+    void start() {
+        configured.forEach(this::serve);
+    }
+
+    /** Serves a subscription from now on, and wakes the rows that waited for it. */
+    SubscriptionFlow serve(String name) {
+        if (removeAbsent(name)) {
+            task.lanes.wakeAll(key -> key.channel().equals(name), task.now());
+        }
+        return flows.computeIfAbsent(name, any -> new SubscriptionFlow(name, task));
+    }
+
+    @Nullable
+    SubscriptionFlow find(String name) {
+        return flows.get(name);
+    }
+
+    /** Postpones a lane of a subscription that is not served, by as long as it has been absent. */
+    void postpone(DueEntry.LaneTimer timer, long now) {
+        String name = timer.lane().channel();
+        Long since = absentSince.putIfAbsent(name, now);
+        if (since == null) {
+            section.put(
+                    section.key().writeString(name),
+                    section.value().writeString(name).writeLong(now));
+            LOG.warn(
+                    "Rows wait for a subscription that is not configured; configure it again, or delete them with 'tailrace "
+                            + "subscriptions forget': subscription={}",
+                    name);
+        }
+        long wait = Math.max(MIN_WAIT_MILLIS, since == null ? 0 : now - since);
+        task.lanes.postpone(timer.lane(), timer.at(), now + Math.min(MAX_WAIT_MILLIS, wait));
+    }
+
+    /** Whether a record on the retry topic of events comes from {@code subscriptions forget}. */
+    static boolean isForgetRequest(RawRecord record) {
+        return record.is(RecordKind.CONTROL)
+                && record.text(HeaderName.CONTROL).equals("forget")
+                && Topics.isSubscriptionName(record.text(HeaderName.SUBSCRIPTION));
+    }
+
+    /** Deletes a part of a removed subscription's state. The task sends itself the request again until nothing is left. */
+    void forget(RawRecord request) {
+        String name = request.text(HeaderName.SUBSCRIPTION);
+        if (configured.contains(name)) {
+            LOG.warn(
+                    "Subscription is not forgotten, this router is configured with it; restart the router without it and repeat"
+                            + " 'tailrace subscriptions forget': subscription={} partition={}",
+                    name,
+                    request.partition());
+        } else if (task.lanes.deleteSubscription(name, task.now(), new WorkBudget(ROWS_PER_REQUEST, 0, () -> 0))) {
+            task.finished.deleteSubscription(name);
+            removeAbsent(name);
+            LOG.info("Subscription forgotten: subscription={} partition={}", name, request.partition());
+        } else {
+            // The same key routes the request back to this partition.
+            task.output.accept(new OutgoingRecord(request.topic(), request.key(), null, request.headers()));
+        }
+    }
+
+    private boolean removeAbsent(String name) {
+        boolean wasAbsent = absentSince.remove(name) != null;
+        if (wasAbsent) {
+            section.delete(section.key().writeString(name));
+        }
+        return wasAbsent;
+    }
+}

@@ -1,0 +1,74 @@
+package io.tailrace.router.flow;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.lane.ByteStore;
+import io.tailrace.router.lane.LaneScheduler;
+import io.tailrace.router.lane.LaneStore;
+import io.tailrace.router.metrics.RouterMetrics;
+import io.tailrace.router.metrics.TaskLaneMetrics;
+import io.tailrace.router.output.OutgoingRecord;
+import io.tailrace.router.routing.RoutingDecider;
+import io.tailrace.router.state.DueIndex;
+import io.tailrace.router.state.FinishedRevisions;
+import java.time.InstantSource;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The state and the services that the flows of one task share. For use by one stream thread. */
+final class TaskView {
+
+    final Topics topics;
+    final RoutingDecider decider;
+    final RowPolicies policies;
+    final RouterMetrics metrics;
+    final DueIndex dueIndex;
+    final LaneScheduler lanes;
+    final FinishedRevisions finished;
+    final ByteStore history;
+    final Consumer<OutgoingRecord> output;
+    private final InstantSource clock;
+    private final Predicate<Throwable> isSystemic;
+
+    TaskView(
+            RouterContext context,
+            TaskRouter.Stores stores,
+            TaskLaneMetrics taskMetrics,
+            Consumer<OutgoingRecord> output,
+            Predicate<Throwable> isSystemic) {
+        this.topics = context.topics();
+        this.decider = context.decider();
+        this.policies = context.rules();
+        this.metrics = context.metrics();
+        this.clock = context.clock();
+        this.history = stores.history();
+        this.dueIndex = new DueIndex(stores.due(), history, taskMetrics::commands);
+        this.lanes = new LaneScheduler(
+                new LaneStore(stores.lanes(), stores.rows(), dueIndex, policies.inputLimits(), taskMetrics),
+                policies.laneLimits());
+        this.finished = new FinishedRevisions(history);
+        this.output = output;
+        this.isSystemic = isSystemic;
+    }
+
+    long now() {
+        return clock.millis();
+    }
+
+    /**
+     * Builds a plan, or rejects the row if planning hits a bug; otherwise the row would kill every thread that reads
+     * it. {@code plan} must not send or write, or its partial work would be committed.
+     */
+    <T> T planOrReject(Supplier<T> plan, Function<ErrorDetails, T> reject) {
+        try {
+            return plan.get();
+        } catch (RuntimeException e) {
+            if (isSystemic.test(e)) {
+                throw e;
+            }
+            return reject.apply(ErrorDetails.of(e));
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.tailrace.router.lane;
+
+import io.tailrace.broker.store.LaneKey;
+import java.util.Optional;
+
+/** Dispatches a due row of a lane, either to an executor that replies later or by attempting it synchronously. */
+@FunctionalInterface
+public interface RowDispatcher {
+
+    /**
+     * Dispatches the row, or rejects it if its status has a reject reason. An exception aborts the transaction and is
+     * not attributed to the row.
+     *
+     * @return the outcome of a synchronous attempt, otherwise empty. It is not fenced, since no other event can
+     *     intervene.
+     */
+    Optional<LaneEvent> dispatch(LaneKey key, LaneRow row);
+}

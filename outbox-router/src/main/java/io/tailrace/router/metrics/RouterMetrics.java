@@ -1,0 +1,196 @@
+package io.tailrace.router.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Reason;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToLongFunction;
+
+/**
+ * Registers and updates the {@code tailrace.router.*} metrics. They include uncommitted work, so the rows of an aborted
+ * transaction are counted again. Label values are bounded: channels, reasons and unavailable topics. Thread-safe.
+ */
+public final class RouterMetrics {
+
+    private static final String PREFIX = "tailrace.router.";
+
+    /** Bucket bounds must be positive, so 0.5 is the bucket for zero attempts. */
+    private static final double[] ATTEMPT_BUCKETS = {0.5, 1, 2, 3, 5, 10, 20};
+
+    private final MeterRegistry registry;
+    private final Timer commitToRouted;
+    private final Timer lateness;
+    private final Timer blocked;
+    private final DistributionSummary attempts;
+    private final Set<TaskLaneMetrics> tasks = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger destinationsDown = new AtomicInteger();
+    private final AtomicInteger intakeStopped = new AtomicInteger();
+    private final MultiGauge topicDown;
+    /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
+    private final Map<String, Counter> counters = new ConcurrentHashMap<>();
+
+    public RouterMetrics(MeterRegistry registry) {
+        this(registry, InstantSource.system());
+    }
+
+    /** Registers the meters eagerly, so that rates start from zero and include the first row. */
+    public RouterMetrics(MeterRegistry registry, InstantSource clock) {
+        this.registry = registry;
+        this.commitToRouted = timer("commit.to.routed", "Time from a row's commit until it is routed");
+        this.lateness = timer("lateness", "Time from a command's due time until it is dispatched");
+        this.blocked = timer("blocked", "How long a key was blocked");
+        this.attempts = DistributionSummary.builder(PREFIX + "attempts")
+                .description("Failed attempts of an event before it was delivered or became a dead letter")
+                .serviceLevelObjectives(ATTEMPT_BUCKETS)
+                .register(registry);
+        gauge("blocked.keys", "Keys that have waiting rows", TaskLaneMetrics::keys);
+        gauge("parked.rows", "Rows that wait on lanes", TaskLaneMetrics::rows);
+        gauge("parked.bytes", "Size of the rows that wait on lanes", TaskLaneMetrics::bytes);
+        gauge("scheduled.commands", "Commands that are not yet due", TaskLaneMetrics::commands);
+        Gauge.builder(PREFIX + "oldest.blocked.age", tasks, all -> age(oldest(all), clock.millis()))
+                .description("Time since the oldest blocked key became blocked")
+                .baseUnit("seconds")
+                .register(registry);
+        Gauge.builder(PREFIX + "destinations.down", destinationsDown, Number::doubleValue)
+                .description("Unavailable destinations that rows wait for")
+                .register(registry);
+        for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
+            routedCounter(channel);
+            retryCounter(channel);
+            for (Reason reason : Reason.values()) {
+                deadLetterCounter(channel, reason);
+            }
+        }
+        dispatchCounter(Topics.COMMANDS);
+        Gauge.builder(PREFIX + "intake.stopped", intakeStopped, Number::doubleValue)
+                .description("1 while an outage suspends the consumption of all rows")
+                .register(registry);
+        this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
+                .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
+                .register(registry);
+    }
+
+    /** Adds a task, which counts toward the gauges until it is unregistered. */
+    public TaskLaneMetrics registerTask() {
+        TaskLaneMetrics task = new TaskLaneMetrics(blocked);
+        tasks.add(task);
+        return task;
+    }
+
+    public void unregisterTask(TaskLaneMetrics task) {
+        tasks.remove(task);
+    }
+
+    public void recordRouted(String channel, Duration sinceCommit) {
+        routedCounter(channel).increment();
+        commitToRouted.record(sinceCommit);
+    }
+
+    public void recordDueCommand(String channel, Duration late) {
+        routedCounter(channel).increment();
+        lateness.record(late);
+    }
+
+    public void recordRetry(String channel) {
+        retryCounter(channel).increment();
+    }
+
+    public void recordDispatch(String channel) {
+        dispatchCounter(channel).increment();
+    }
+
+    public void recordDeadLetter(String channel, Reason reason) {
+        deadLetterCounter(channel, reason).increment();
+    }
+
+    /** Records the failed attempts of an event that was delivered or became a dead letter. */
+    public void recordAttempts(int failedAttempts) {
+        attempts.record(failedAttempts);
+    }
+
+    /** Sets the number of unavailable destinations that rows wait for. */
+    public void destinationsDown(int count) {
+        destinationsDown.set(count);
+    }
+
+    /**
+     * Replaces the series of unwritable topics.
+     *
+     * @param states the {@code state} label, by topic
+     */
+    public void topicsDown(Map<String, String> states) {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        states.forEach((topic, state) -> rows.add(MultiGauge.Row.of(Tags.of("topic", topic, "state", state), 1)));
+        topicDown.register(rows, true);
+    }
+
+    public void intakeStopped(boolean isStopped) {
+        intakeStopped.set(isStopped ? 1 : 0);
+    }
+
+    private Counter routedCounter(String channel) {
+        return counter("routed", "Rows routed", channel);
+    }
+
+    private Counter retryCounter(String channel) {
+        return counter("retried", "Failed attempts that are retried", channel);
+    }
+
+    private Counter dispatchCounter(String channel) {
+        return counter("released", "Rows dispatched from lanes to executors", channel);
+    }
+
+    private Counter deadLetterCounter(String channel, Reason reason) {
+        return counters.computeIfAbsent(
+                "dead.letters " + channel + ' ' + reason,
+                any -> Counter.builder(PREFIX + "dead.letters")
+                        .description("Rows that became dead letters")
+                        .tag("x", channel)
+                        .tag("reason", reason.text())
+                        .register(registry));
+    }
+
+    private static long oldest(Set<TaskLaneMetrics> tasks) {
+        return tasks.stream().mapToLong(TaskLaneMetrics::oldest).min().orElse(Long.MAX_VALUE);
+    }
+
+    private Counter counter(String name, String description, String channel) {
+        return counters.computeIfAbsent(
+                name + ' ' + channel,
+                any -> Counter.builder(PREFIX + name)
+                        .description(description)
+                        .tag("x", channel)
+                        .register(registry));
+    }
+
+    private Timer timer(String name, String description) {
+        return Timer.builder(PREFIX + name)
+                .description(description)
+                .publishPercentileHistogram()
+                .register(registry);
+    }
+
+    private void gauge(String name, String description, ToLongFunction<TaskLaneMetrics> value) {
+        Gauge.builder(PREFIX + name, tasks, all -> all.stream().mapToLong(value).sum())
+                .description(description)
+                .register(registry);
+    }
+
+    /** The age in seconds; 0 if {@code oldest} is {@code Long.MAX_VALUE}, which means none. */
+    static double age(long oldest, long now) {
+        return oldest == Long.MAX_VALUE ? 0 : Math.max(0, now - oldest) / 1000.0;
+    }
+}

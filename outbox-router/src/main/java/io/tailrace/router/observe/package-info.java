@@ -1,5 +1,0 @@
-/** The router's metrics: throughput, blocked keys, backlog and dead letters, all in base units. */
-@NullMarked
-package io.tailrace.router.observe;
-
-import org.jspecify.annotations.NullMarked;

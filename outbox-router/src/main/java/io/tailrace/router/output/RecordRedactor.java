@@ -1,0 +1,143 @@
+package io.tailrace.router.output;
+
+import static io.tailrace.contract.header.HeaderName.CE_ID;
+import static io.tailrace.contract.header.HeaderName.CE_SOURCE;
+import static io.tailrace.contract.header.HeaderName.CE_TYPE;
+import static io.tailrace.contract.header.HeaderName.CONTENT_TYPE;
+import static io.tailrace.contract.header.HeaderName.DESTINATION;
+import static io.tailrace.contract.header.HeaderName.KIND;
+import static io.tailrace.contract.header.HeaderName.PAYLOAD;
+import static io.tailrace.contract.header.HeaderName.SEQ;
+import static io.tailrace.contract.header.HeaderName.TURN;
+import static io.tailrace.contract.header.HeaderName.XID;
+
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.redact.SecretMask;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.decode.RawRecord;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes secrets from audit copies and dead letters, and builds the requests to scrub finished rows.
+ *
+ * @param maxBytes the record size limit of the audit feed
+ * @param scrubs whether scrubbing is enabled
+ * @param subscriptions their handlers may still need the row of a delivered event
+ */
+public record RecordRedactor(
+        Secrets secrets, Topics topics, int maxBytes, boolean scrubs, List<SubscriptionConfig> subscriptions) {
+
+    public RecordRedactor {
+        Objects.requireNonNull(secrets, "secrets");
+        Objects.requireNonNull(topics, "topics");
+        subscriptions = List.copyOf(subscriptions);
+    }
+
+    /**
+     * Builds the audit feed's copy of a delivered event. Apart from the secrets, the payload is unchanged. If they
+     * cannot be removed, the payload is omitted and marked in {@code tailrace-payload}.
+     *
+     * @param delivered one record per destination, in route order; they differ only in their topic
+     */
+    public OutgoingRecord auditCopy(DecodedRecord event, List<OutgoingRecord> delivered) {
+        OutgoingRecord first = delivered.get(0);
+        SecretPaths paths = secrets.ofEvent(event.name());
+        Headers.Builder headers = paths.redact(first.headers()).toBuilder()
+                .put(DESTINATION, delivered.stream().map(OutgoingRecord::topic).collect(Collectors.joining(",")));
+        Bytes payload = first.value();
+        if (payload == null) {
+            return auditRecord(event, null, headers.put(PAYLOAD, "null"));
+        }
+        return paths.redact(payload, first.headers().text(CONTENT_TYPE).orElse(null))
+                .map(redacted -> auditRecord(event, redacted, headers.put(PAYLOAD, "inline")))
+                // Redaction can enlarge the payload: null is longer than a digit.
+                .filter(copy -> copy.sizeOnWire() <= maxBytes)
+                .orElseGet(() -> auditRecord(event, null, headers.put(PAYLOAD, "omitted")));
+    }
+
+    private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {
+        return new OutgoingRecord(topics.auditFeed(), event.record().key(), value, headers.build());
+    }
+
+    /**
+     * Builds the request to scrub a delivered event. Empty if scrubbing is off, the event has no secrets, or a
+     * subscription handles it. In the last case the secrets remain until the row is purged or its dead letter expires.
+     */
+    public Optional<OutgoingRecord> eventScrubRequest(DecodedRecord event) {
+        return scrubs && !secrets.ofEvent(event.name()).isEmpty() && !isSubscribed(event)
+                ? Optional.of(scrubRequest(event, Topics.EVENTS, doneHeaders(event)))
+                : Optional.empty();
+    }
+
+    /** Builds the request to scrub a cancelled command. Empty if scrubbing is off or the command has no secrets. */
+    public Optional<OutgoingRecord> commandScrubRequest(DecodedRecord control) {
+        return scrubs && !secrets.ofCommand(control.name()).isEmpty()
+                ? Optional.of(scrubRequest(
+                        control, Topics.COMMANDS, doneHeaders(control).put(TURN, control.revision())))
+                : Optional.empty();
+    }
+
+    private boolean isSubscribed(DecodedRecord event) {
+        return !subscriptions.isEmpty()
+                && RowName.event(event.name())
+                        .name()
+                        .filter(name -> subscriptions.stream()
+                                .anyMatch(each -> each.takes(
+                                        name,
+                                        name.version(event.declaredVersion()).orElse(1))))
+                        .isPresent();
+    }
+
+    private static Headers.Builder doneHeaders(DecodedRecord row) {
+        return Headers.builder()
+                .putIfPresent(XID, row.record().headers().text(XID).orElse(null))
+                .put(CE_ID, row.rowId())
+                .put(CE_TYPE, row.name())
+                .put(CE_SOURCE, row.source())
+                .put(KIND, RecordKind.DONE.text())
+                .put(SEQ, row.seq().text())
+                .put(PAYLOAD, "omitted");
+    }
+
+    private OutgoingRecord scrubRequest(DecodedRecord row, String channel, Headers.Builder headers) {
+        return new OutgoingRecord(topics.retry(channel), row.record().key(), null, headers.build());
+    }
+
+    /** Redacts a record for its dead letter. A row with secrets loses its whole payload, but can still be identified. */
+    public RawRecord forDeadLetter(String channel, RawRecord record) {
+        SecretPaths paths = pathsOf(channel, record);
+        if (paths.isEmpty()) {
+            return record;
+        }
+        Headers.Builder headers = paths.redact(record.headers()).toBuilder();
+        if (record.value() != null) {
+            headers.put(PAYLOAD, "omitted");
+        }
+        return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
+    }
+
+    /** Masks the row's secrets in the error message and stack trace. */
+    public ErrorDetails forDeadLetter(String channel, RawRecord record, ErrorDetails error) {
+        Headers headers = record.headers();
+        SecretMask mask = pathsOf(channel, record)
+                .mask(record.value(), headers.text(CONTENT_TYPE).orElse(null), headers);
+        return new ErrorDetails(error.errorClass(), mask.apply(error.message()), mask.apply(error.stack()));
+    }
+
+    private SecretPaths pathsOf(String channel, RawRecord record) {
+        String name = record.headers().text(CE_TYPE).orElse("");
+        return channel.equals(Topics.COMMANDS) ? secrets.ofCommand(name) : secrets.ofEvent(name);
+    }
+}

@@ -1,0 +1,210 @@
+package io.tailrace.router.routing;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.contract.route.PartitionKey;
+import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.output.OutgoingRecord;
+import io.tailrace.router.output.RouterRecords;
+import io.tailrace.router.routing.RoutingDecision.DeadLetter;
+import io.tailrace.router.routing.RoutingDecision.Publish;
+import io.tailrace.router.routing.RoutingDecision.Retry;
+import io.tailrace.router.routing.RoutingDecision.Wait;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether an event is published, waits for its destination, is retried or becomes a dead letter. The result
+ * depends only on the arguments, the routes and the destinations' state. Thread-safe.
+ */
+public final class RoutingDecider {
+
+    /** An event without a route is retried once, because a deployment in progress may be about to add the rule. */
+    static final int MAX_NO_ROUTE_ATTEMPTS = 2;
+
+    /** How long a row waits for the first check of its destination before it is tried again. */
+    static final long RECHECK_DELAY_MILLIS = 10;
+
+    /** Value of {@code tailrace-stage} for failures found here. */
+    public static final String STAGE = "decide";
+
+    private static final int MAX_CACHED_NAMES = 4_096;
+
+    private final BoundedCache<String, RowName.Verdict> eventNames = new BoundedCache<>(MAX_CACHED_NAMES);
+    private final BoundedCache<String, RowName.Verdict> commandNames = new BoundedCache<>(MAX_CACHED_NAMES);
+    private final Supplier<RoutingTable> routes;
+    private final DestinationLookup destinations;
+
+    /** @param routes read once per decision, so that no decision mixes old and new routes */
+    public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations) {
+        this.routes = routes;
+        this.destinations = destinations;
+    }
+
+    /**
+     * Decides the outcome of one delivery attempt.
+     *
+     * @param attempts the number of earlier failed attempts
+     * @param waits how many consecutive times the destination was unavailable
+     * @param now epoch milliseconds
+     * @param jitter a random value, uniform in [0, 1)
+     */
+    public RoutingDecision decide(DecodedRecord event, int attempts, int waits, long now, double jitter) {
+        AttemptContext context = new AttemptContext(routes.get(), attempts, waits, now, jitter);
+        return parseName(event.name(), eventNames, RowName::event)
+                .match(
+                        name -> decide(event, name, context),
+                        problem -> retryOrDeadLetter(
+                                Reason.NAME_INVALID, problem, context.routes().retry(), context));
+    }
+
+    /** Why the name of a command is invalid; empty if it is valid. The row in the table decides everything else. */
+    public Optional<String> validateCommandName(DecodedRecord command) {
+        return parseName(command.name(), commandNames, RowName::command).match(name -> Optional.empty(), Optional::of);
+    }
+
+    /**
+     * Whether a dead letter of this event stops its key. Uses only headers, so it also works for malformed records. An
+     * invalid name gets the default setting.
+     */
+    public boolean stopsKey(Headers event) {
+        Optional<RowName> name = parseName(event.text(HeaderName.CE_TYPE).orElse(""), eventNames, RowName::event)
+                .name();
+        int version = name.map(each ->
+                        each.version(event.intValue(HeaderName.CE_EVENTVERSION)).orElse(1))
+                .orElse(1);
+        return routes.get().onDeadLetter(name, version) == OnDeadLetter.HALT_KEY;
+    }
+
+    /** Returns the event's destination topics under the current routes, separated by commas; empty if it has no route. */
+    public Optional<String> destinationOf(Headers event) {
+        return parseName(event.text(HeaderName.CE_TYPE).orElse(""), eventNames, RowName::event)
+                .name()
+                .flatMap(name -> name.version(event.intValue(HeaderName.CE_EVENTVERSION)).stream()
+                        .boxed()
+                        .findFirst()
+                        .flatMap(version -> routes.get().resolve(name, version)))
+                .map(route -> String.join(",", route.topics()));
+    }
+
+    /** Overlong names are not cached; they are rejected cheaply anyway. */
+    private static RowName.Verdict parseName(
+            String text, BoundedCache<String, RowName.Verdict> cache, Function<String, RowName.Verdict> parser) {
+        return text.length() > RowName.MAX_LENGTH ? parser.apply(text) : cache.get(text, parser);
+    }
+
+    private RoutingDecision decide(DecodedRecord event, RowName name, AttemptContext context) {
+        RoutingTable routes = context.routes();
+        OptionalInt version = name.version(event.declaredVersion());
+        if (version.isEmpty()) {
+            String problem = "the row declares version %d, which is below 1 or differs from the version in its name"
+                    .formatted(event.declaredVersion().orElse(0));
+            return retryOrDeadLetter(Reason.VERSION_MISMATCH, problem, routes.retry(), context);
+        }
+        Optional<Route> route = routes.resolve(name, version.getAsInt());
+        if (route.isPresent()) {
+            return preflight(event, route.get(), context);
+        }
+        RetryPolicy policy = routes.retry(name, version.getAsInt());
+        return retryOrDeadLetter(Reason.NO_ROUTE, "no route matches '%s'".formatted(event.name()), policy, context);
+    }
+
+    /**
+     * Checks for predictable send failures, because under exactly-once a failed send aborts the whole transaction. An
+     * event with two destinations is sent to both or to neither.
+     */
+    private RoutingDecision preflight(DecodedRecord event, Route route, AttemptContext context) {
+        Bytes key = keyOf(event, route.partitionKey());
+        List<Target> targets = new ArrayList<>(route.topics().size());
+        for (String topic : route.topics()) {
+            targets.add(new Target(RouterRecords.routedEvent(event, topic, key), destinations.of(topic)));
+        }
+        for (Target target : targets) {
+            Optional<BrokerRejection> rejection = destinations.rejectionOf(target.record());
+            if (rejection.isPresent()) {
+                return retryOrDeadLetter(
+                        rejection.get().reason(), rejection.get().message(), route.retry(), context);
+            }
+        }
+        for (Target target : targets) {
+            Optional<RoutingDecision> wait = checkAvailability(target, route.retry(), context);
+            if (wait.isPresent()) {
+                return wait.get();
+            }
+        }
+        List<OutgoingRecord> records = new ArrayList<>(targets.size());
+        for (Target target : targets) {
+            Optional<RoutingDecision> sizeFailure = checkSize(target, route.retry(), context);
+            if (sizeFailure.isPresent()) {
+                return sizeFailure.get();
+            }
+            records.add(target.record());
+        }
+        return new Publish(records, route.audited());
+    }
+
+    private Optional<RoutingDecision> checkAvailability(Target target, RetryPolicy policy, AttemptContext context) {
+        DestinationStatus.State state = target.destination().state();
+        String topic = target.record().topic();
+        if (state == DestinationStatus.State.UNKNOWN) {
+            return Optional.of(new Wait(context.now() + destinations.recheckDelayMillis(topic), topic, false));
+        }
+        if (state == DestinationStatus.State.WRITABLE) {
+            return Optional.empty();
+        }
+        long wait = policy.waitAfter(context.waits() + 1, context.jitter()).toMillis();
+        return Optional.of(new Wait(context.now() + wait, topic, true));
+    }
+
+    private static Optional<RoutingDecision> checkSize(Target target, RetryPolicy policy, AttemptContext context) {
+        OutgoingRecord record = target.record();
+        int maxBytes = target.destination().maxMessageBytes();
+        if (record.sizeOnWire() <= maxBytes) {
+            return Optional.empty();
+        }
+        String problem = "topic %s accepts at most %d bytes, but the record has up to %d"
+                .formatted(record.topic(), maxBytes, record.sizeOnWire());
+        return Optional.of(retryOrDeadLetter(Reason.TOO_LARGE, problem, policy, context));
+    }
+
+    /** Returns the value of the route's partition key; falls back to the record's key if the row has none. */
+    private static @Nullable Bytes keyOf(DecodedRecord event, PartitionKey partitionKey) {
+        Bytes recordKey = event.record().key();
+        return partitionKey.isOrderingKey()
+                ? recordKey
+                : event.record()
+                        .headers()
+                        .text(partitionKey.header())
+                        .filter(value -> !value.isEmpty())
+                        .map(Bytes::utf8)
+                        .orElse(recordKey);
+    }
+
+    /** Chooses between a retry and a dead letter for a failure that the row itself caused. */
+    private static RoutingDecision retryOrDeadLetter(
+            Reason reason, String problem, RetryPolicy policy, AttemptContext context) {
+        int used = context.attempts() + 1;
+        ErrorDetails error = ErrorDetails.of(reason.text(), problem);
+        if (reason != Reason.NO_ROUTE || used >= MAX_NO_ROUTE_ATTEMPTS || policy.isExhausted(used)) {
+            return new DeadLetter(reason, used, error);
+        }
+        long wait = policy.waitAfter(used, context.jitter()).toMillis();
+        return new Retry(context.now() + wait, used, reason, error);
+    }
+
+    /** A record with a snapshot of its destination, so that all checks see the same state. */
+    private record Target(OutgoingRecord record, DestinationStatus destination) {}
+
+    private record AttemptContext(RoutingTable routes, int attempts, int waits, long now, double jitter) {}
+}

@@ -1,0 +1,45 @@
+package io.tailrace.router.routing;
+
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.router.output.OutgoingRecord;
+import java.util.List;
+
+/** The outcome chosen for an event: publish, wait, retry or dead letter. The caller carries it out. */
+public sealed interface RoutingDecision {
+
+    /**
+     * Deliver these records, all in one transaction.
+     *
+     * @param records at least one
+     * @param audited whether the audit feed gets a copy, in the same transaction
+     */
+    record Publish(List<OutgoingRecord> records, boolean audited) implements RoutingDecision {
+        public Publish {
+            records = List.copyOf(records);
+        }
+    }
+
+    /**
+     * Wait for a destination without using an attempt.
+     *
+     * @param until epoch milliseconds
+     * @param isKnownDown true if the destination is known to be unavailable, false if it is not checked yet
+     */
+    record Wait(long until, String destination, boolean isKnownDown) implements RoutingDecision {}
+
+    /**
+     * Retry after a failed attempt.
+     *
+     * @param at epoch milliseconds, including jitter
+     * @param attempts the attempts used, including this one
+     */
+    record Retry(long at, int attempts, Reason cause, ErrorDetails error) implements RoutingDecision {}
+
+    /**
+     * Write a dead letter.
+     *
+     * @param attempts the attempts used, including this one
+     */
+    record DeadLetter(Reason reason, int attempts, ErrorDetails error) implements RoutingDecision {}
+}

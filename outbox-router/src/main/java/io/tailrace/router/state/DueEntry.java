@@ -1,0 +1,42 @@
+package io.tailrace.router.state;
+
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.Place;
+import io.tailrace.router.decode.RawRecord;
+
+/** An entry in the router's index of due times: a lane timer or a scheduled command. */
+public sealed interface DueEntry {
+
+    /** The due time in epoch milliseconds. */
+    long at();
+
+    /** A timer at which a lane is checked for due rows. */
+    record LaneTimer(long at, LaneKey lane) implements DueEntry {}
+
+    /**
+     * A command that is dispatched at its due time. It does not block its key while it waits.
+     *
+     * @param seq orders commands with the same due time: the row's own place, or {@link #DEFERRED_SEQ}
+     */
+    record Command(long at, Place seq, int revision, String rowId, RawRecord record) implements DueEntry {
+
+        /**
+         * The {@code seq} of a command that was rescheduled after an {@code early} reply. Its due time comes from a
+         * relative delay, not from its row.
+         */
+        public static final Place DEFERRED_SEQ = new Place(0, 0);
+
+        public Command with(RawRecord changed) {
+            return new Command(at, seq, revision, rowId, changed);
+        }
+
+        Command at(long instant) {
+            return new Command(instant, seq, revision, rowId, record);
+        }
+
+        String source() {
+            return record.headers().text(HeaderName.CE_SOURCE).orElse("");
+        }
+    }
+}

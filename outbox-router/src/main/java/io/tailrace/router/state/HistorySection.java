@@ -1,0 +1,85 @@
+package io.tailrace.router.state;
+
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.router.lane.ByteStore;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes one key range of the state store {@code past}, which holds a task's auxiliary state. A key starts
+ * with the section's code; an older release ignores unknown sections.
+ */
+public record HistorySection(ByteStore store, Section section) {
+
+    private static final int FORMAT_VERSION = 1;
+
+    /** Stored by position: add constants only at the end. */
+    public enum Section {
+        FINISHED_ROWS,
+        KEYS_WITH_DEAD_LETTERS,
+        SCHEDULED_COMMANDS,
+        LATEST_INSTANT,
+        ABSENT_SUBSCRIPTIONS,
+        EPOCHS,
+        QUEUE_POSITION
+    }
+
+    /** Starts a key. */
+    public ByteWriter key() {
+        return new ByteWriter(96).writeByte(section.ordinal() + 1);
+    }
+
+    /** Starts a value. */
+    public ByteWriter value() {
+        return new ByteWriter(128).writeByte(FORMAT_VERSION);
+    }
+
+    @Nullable
+    ByteReader get(ByteWriter key) {
+        Bytes value = store.get(key.toBytes());
+        return value == null ? null : reader(value);
+    }
+
+    public void put(ByteWriter key, ByteWriter value) {
+        store.put(key.toBytes(), value.toBytes());
+    }
+
+    public void delete(ByteWriter key) {
+        store.delete(key.toBytes());
+    }
+
+    public void forEachValue(Consumer<ByteReader> value) {
+        store.find(key().toBytes(), end(), entry -> {
+            value.accept(reader(entry.value()));
+            return null;
+        });
+    }
+
+    boolean isEmpty() {
+        return store.find(key().toBytes(), end(), entry -> entry) == null;
+    }
+
+    /** The value of a section that holds a single instant; 0 if there is none. */
+    long instant() {
+        ByteReader value = get(key().writeByte(0));
+        return value == null ? 0 : value.readLong();
+    }
+
+    void setInstant(long instant) {
+        if (instant == 0) {
+            delete(key().writeByte(0));
+        } else {
+            put(key().writeByte(0), value().writeLong(instant));
+        }
+    }
+
+    private Bytes end() {
+        return new ByteWriter(1).writeByte(section.ordinal() + 2).toBytes();
+    }
+
+    private ByteReader reader(Bytes value) {
+        return new ByteReader(value).readVersion(FORMAT_VERSION, "a value in the store 'past'");
+    }
+}

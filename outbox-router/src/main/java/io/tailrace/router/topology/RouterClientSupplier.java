@@ -1,0 +1,128 @@
+package io.tailrace.router.topology;
+
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.OffsetJournal;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.KafkaClientSupplier;
+import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
+
+/**
+ * Supplies Kafka Streams with the router's customized producers, consumers and admin client.
+ *
+ * @param gate pauses the consumers during outages
+ * @param rejections receives the producers' send failures
+ * @param failureHandler delays a replacement thread before it joins the group
+ * @param offsetInitializer initializes topics that are added while the group has members
+ */
+record RouterClientSupplier(
+        IntakeGate gate,
+        RejectionTracker rejections,
+        StreamThreadFailureHandler failureHandler,
+        RouterOffsetInitializer offsetInitializer,
+        TailraceConfig config)
+        implements KafkaClientSupplier {
+
+    @Override
+    public Admin getAdmin(Map<String, Object> settings) {
+        return KafkaClients.streamsAdmin(settings, config.topics().partitions());
+    }
+
+    @Override
+    public Producer<byte[], byte[]> getProducer(Map<String, Object> settings) {
+        RejectionTracker.ProducerTracker tracker = rejections.newProducerTracker();
+        Map<String, Object> effective = new HashMap<>(settings);
+        if (tracker.unbatched()) {
+            effective.put(ProducerConfig.BATCH_SIZE_CONFIG, 0);
+            // The size of a compressed batch is only estimated, so it could still take several records.
+            effective.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
+        }
+        return new RouterProducer(effective, tracker, new KeyPartitions(config), offsetInitializer.journal());
+    }
+
+    @Override
+    public Consumer<byte[], byte[]> getConsumer(Map<String, Object> settings) {
+        Map<String, Object> effective = new HashMap<>(settings);
+        KeyPartitions.useAssignor(effective, config, OriginalCountStreamsAssignor.class);
+        return new GatedConsumer(effective, gate::isPaused, failureHandler::beforeJoining, offsetInitializer);
+    }
+
+    @Override
+    public Consumer<byte[], byte[]> getRestoreConsumer(Map<String, Object> settings) {
+        return KafkaClients.consumer(settings);
+    }
+
+    @Override
+    public Consumer<byte[], byte[]> getGlobalConsumer(Map<String, Object> settings) {
+        throw new UnsupportedOperationException("the router has no global stores");
+    }
+
+    /**
+     * A producer that avoids added partitions, journals committed offsets and reports send failures before they end the
+     * stream thread.
+     */
+    private static final class RouterProducer extends KafkaClients.ByteProducer {
+
+        private final RejectionTracker.ProducerTracker tracker;
+        private final KeyPartitions partitions;
+        private final OffsetJournal journal;
+
+        RouterProducer(
+                Map<String, Object> settings,
+                RejectionTracker.ProducerTracker tracker,
+                KeyPartitions partitions,
+                OffsetJournal journal) {
+            super(settings);
+            this.tracker = tracker;
+            this.partitions = partitions;
+            this.journal = journal;
+        }
+
+        @Override
+        public void sendOffsetsToTransaction(
+                Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group) {
+            super.sendOffsetsToTransaction(offsets, group);
+            journal.write(this, offsets);
+        }
+
+        @Override
+        public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+            return super.send(partitions.assign(record, this), (metadata, error) -> {
+                if (error != null) {
+                    tracker.onSendFailure(record, error);
+                }
+                callback.onCompletion(metadata, error);
+            });
+        }
+    }
+
+    /** The Kafka Streams assignor, ignoring added partitions. Public because Kafka instantiates it. */
+    public static final class OriginalCountStreamsAssignor extends StreamsPartitionAssignor {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            super.configure(configs);
+            settings = configs;
+        }
+
+        @Override
+        public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
+            return super.assign(KeyPartitions.withoutAddedPartitions(cluster, settings), members);
+        }
+    }
+}

@@ -1,0 +1,467 @@
+package io.tailrace.router.lane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.lane.LaneEvent.Kind;
+import io.tailrace.router.lane.LaneStateMachine.Transition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests every transition of the lane state machine, and the lane rules for backoff, stopped rows and overflow. */
+class LaneStateMachineTest {
+
+    private static final LaneKey LANE = LaneKey.of("commands", "shop/shop", "k", "a");
+    private static final Place PLACE = new Place(1, 10);
+    private static final long NOW = 1_000_000;
+    private static final long LATER = NOW + 60_000;
+    private static final RawRecord RECORD = new RawRecord("t", 0, 1, null, null, Headers.empty());
+
+    private final InMemoryLaneStores stores = new InMemoryLaneStores();
+    private final List<LaneRow> dispatched = new ArrayList<>();
+    private final LaneScheduler lanes = stores.lanes(new LaneLimits(100, 1 << 20, 10));
+
+    static Stream<Arguments> cells() {
+        return Stream.of(
+                        cell(Kind.ARRIVED, Transition.ENQUEUE, Transition.IGNORE, Transition.IGNORE, Transition.IGNORE),
+                        cell(
+                                Kind.FAILED,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.POSTPONED,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.PAUSED,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.UNDELIVERABLE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.DONE_BY_PEER,
+                                Transition.IGNORE,
+                                Transition.REMOVE,
+                                Transition.REMOVE,
+                                Transition.REMOVE),
+                        cell(
+                                Kind.BLOCKED,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.BACK_OFF,
+                                Transition.ENQUEUE),
+                        cell(Kind.EARLY, Transition.ENQUEUE, Transition.IGNORE, Transition.DEFER, Transition.IGNORE),
+                        cell(Kind.DONE, Transition.IGNORE, Transition.REMOVE, Transition.REMOVE, Transition.REMOVE),
+                        cell(Kind.DEAD, Transition.IGNORE, Transition.REMOVE, Transition.REMOVE, Transition.REMOVE),
+                        cell(Kind.STOPPED, Transition.STOP, Transition.STOP, Transition.STOP, Transition.STOP),
+                        cell(
+                                Kind.REPLAYED,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.REPLAYED_UNFENCED,
+                                Transition.ENQUEUE,
+                                Transition.IGNORE,
+                                Transition.IGNORE,
+                                Transition.ENQUEUE),
+                        cell(Kind.SKIPPED, Transition.IGNORE, Transition.IGNORE, Transition.IGNORE, Transition.REMOVE),
+                        cell(
+                                Kind.RESCHEDULED,
+                                Transition.ENQUEUE,
+                                Transition.RESCHEDULE,
+                                Transition.RESCHEDULE,
+                                Transition.IGNORE),
+                        cell(
+                                Kind.OVERDUE,
+                                Transition.ENQUEUE,
+                                Transition.IGNORE,
+                                Transition.IGNORE,
+                                Transition.ENQUEUE),
+                        cell(
+                                Kind.EXPEDITED,
+                                Transition.IGNORE,
+                                Transition.EXPEDITE,
+                                Transition.IGNORE,
+                                Transition.IGNORE),
+                        cell(
+                                Kind.OVERFLOWED,
+                                Transition.IGNORE,
+                                Transition.REJECT,
+                                Transition.IGNORE,
+                                Transition.IGNORE),
+                        cell(
+                                Kind.DUE,
+                                Transition.IGNORE,
+                                Transition.DISPATCH,
+                                Transition.REDISPATCH,
+                                Transition.IGNORE))
+                .flatMap(cells -> cells);
+    }
+
+    @ParameterizedTest
+    @MethodSource("cells")
+    void appliesExpectedTransition(Kind kind, RowState from, Transition expected) {
+        assertThat(LaneStateMachine.transition(from, kind)).isEqualTo(expected);
+        if (kind == Kind.OVERFLOWED || kind == Kind.DUE) {
+            return; // Raised internally by limits and timers, which have their own tests.
+        }
+        put(from);
+        int revision = kind == Kind.EARLY ? 5 : 6;
+        LaneEvent event = new LaneEvent(kind, PLACE, revision, LATER, 2, 0, RECORD);
+        assertThat(apply(event, NOW))
+                .isEqualTo(expected == Transition.IGNORE ? LaneEventResult.UNCHANGED : LaneEventResult.CHANGED);
+
+        LaneRow row = stores.get(LANE, PLACE);
+        switch (expected) {
+            case IGNORE -> assertThat(state(row)).isEqualTo(from);
+            case ENQUEUE -> {
+                boolean isImmediate = kind == Kind.BLOCKED;
+                assertThat(state(row)).isEqualTo(isImmediate ? RowState.DISPATCHED : RowState.WAITING);
+                assertThat(status(row).revision()).isEqualTo(revision);
+            }
+            case BACK_OFF -> {
+                assertThat(status(row).notBefore()).isEqualTo(NOW + LaneScheduler.MIN_BACKOFF_MILLIS);
+                assertThat(status(row).revision()).isEqualTo(revision);
+            }
+            case DEFER -> {
+                assertThat(status(row).notBefore()).isEqualTo(LATER);
+                assertThat(status(row).revision()).isEqualTo(5);
+            }
+            case RESCHEDULE ->
+                assertThat(status(row))
+                        .isEqualTo(new RowStatus(RowState.WAITING, revision, LATER, 2, 0, null, NOW, false));
+            case EXPEDITE -> assertThat(state(row)).isEqualTo(RowState.DISPATCHED);
+            case STOP -> assertThat(state(row)).isEqualTo(RowState.STOPPED);
+            case REMOVE -> assertThat(stores.isEmpty()).isTrue();
+            case REJECT, DISPATCH, REDISPATCH -> throw new AssertionError("not reachable by an external event");
+        }
+    }
+
+    @Test
+    void coversEveryStateAndEvent() {
+        assertThat(cells()).hasSize(Kind.values().length * RowState.values().length);
+    }
+
+    @Test
+    void ignoresStaleRevisions() {
+        put(RowState.DISPATCHED);
+        for (Kind kind : List.of(Kind.FAILED, Kind.BLOCKED, Kind.REPLAYED, Kind.RESCHEDULED, Kind.OVERDUE)) {
+            assertThat(apply(new LaneEvent(kind, PLACE, 5, LATER, 0, 0, RECORD), NOW))
+                    .as("%s", kind)
+                    .isEqualTo(LaneEventResult.STALE);
+        }
+        for (Kind kind : List.of(Kind.DONE, Kind.DEAD, Kind.EARLY)) {
+            assertThat(apply(new LaneEvent(kind, PLACE, 4, LATER, 0, 0, RECORD), NOW))
+                    .as("%s", kind)
+                    .isEqualTo(LaneEventResult.STALE);
+        }
+        assertThat(state(stores.get(LANE, PLACE))).isEqualTo(RowState.DISPATCHED);
+        assertThat(dispatched).hasSize(1);
+    }
+
+    @Test
+    void blockedHeadBacksOffExponentially() {
+        put(RowState.DISPATCHED);
+        long now = NOW;
+        long wait = LaneScheduler.MIN_BACKOFF_MILLIS;
+        for (int revision = 6; revision < 20; revision++) {
+            apply(LaneEvent.of(Kind.BLOCKED, PLACE, revision, RECORD), now);
+            assertThat(status(stores.get(LANE, PLACE)).notBefore()).isEqualTo(now + wait);
+            now += wait;
+            wait = Math.min(wait * 2, LaneScheduler.MAX_BACKOFF_MILLIS);
+            fireTimer(now);
+        }
+        assertThat(dispatched).hasSize(15);
+    }
+
+    /** A late reply can queue a row that is already done. That row must not block its key for the whole delay. */
+    @Test
+    void dispatchesHeadImmediatelyIfAnotherRowIsReportedAsBlocker() {
+        apply(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, recordWithId("done")), NOW);
+        apply(new LaneEvent(Kind.FAILED, new Place(1, 11), 1, LATER, 1, 0, recordWithId("waiting")), NOW);
+        apply(LaneEvent.of(Kind.BLOCKED, new Place(1, 12), 1, blockedRecord("c", "done")), NOW);
+        assertThat(dispatched).isEmpty();
+
+        apply(LaneEvent.of(Kind.BLOCKED, new Place(1, 13), 1, blockedRecord("d", "waiting")), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+        apply(LaneEvent.of(Kind.BLOCKED, new Place(1, 14), 1, blockedRecord("e", "waiting")), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+        apply(LaneEvent.of(Kind.DONE, PLACE, 5, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+        fireTimer(LATER);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L);
+    }
+
+    @Test
+    void recheckedHeadWaitsAgainAfterEarlyReply() {
+        apply(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, recordWithId("a")), NOW);
+        apply(LaneEvent.of(Kind.BLOCKED, new Place(1, 11), 1, blockedRecord("b", "another")), NOW);
+        apply(new LaneEvent(Kind.EARLY, PLACE, 5, LATER, 1, 0, recordWithId("a")), NOW);
+        assertThat(status(stores.get(LANE, PLACE)).notBefore()).isEqualTo(LATER);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+        fireTimer(LATER);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 10L);
+    }
+
+    @Test
+    void headInBackoffIsNotRechecked() {
+        put(RowState.DISPATCHED);
+        apply(LaneEvent.of(Kind.BLOCKED, PLACE, 6, blockedRecord("a", "on its way")), NOW);
+        apply(LaneEvent.of(Kind.BLOCKED, new Place(1, 11), 1, blockedRecord("b", "on its way")), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+    }
+
+    @Test
+    void overflowRejectsHeadUnlessInFlight() {
+        LaneScheduler small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
+        put(RowState.WAITING);
+        Place next = new Place(1, 11);
+        InMemoryLaneStores.apply(
+                small, LANE, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD), NOW, this::dispatch, budget());
+        assertThat(dispatched).hasSize(1);
+        assertThat(dispatched.get(0).place()).isEqualTo(PLACE);
+        assertThat(dispatched.get(0).status().rejectReason()).isEqualTo(Reason.LANE_OVERFLOW);
+
+        // The head is now in flight, so it is not rejected again.
+        InMemoryLaneStores.apply(
+                small, LANE, LaneEvent.of(Kind.ARRIVED, new Place(1, 12), 0, RECORD), NOW, this::dispatch, budget());
+        assertThat(dispatched).hasSize(1);
+    }
+
+    @Test
+    void waitingRowClosesDispatchWindow() {
+        put(RowState.DISPATCHED);
+        for (int offset = 11; offset < 15; offset++) {
+            apply(LaneEvent.of(Kind.BLOCKED, new Place(1, offset), 1, RECORD), NOW);
+        }
+        apply(new LaneEvent(Kind.FAILED, new Place(1, 12), 2, LATER, 1, 0, RECORD), NOW);
+        apply(LaneEvent.of(Kind.DONE, PLACE, 5, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L);
+        apply(LaneEvent.of(Kind.DONE, new Place(1, 11), 1, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L);
+        fireTimer(LATER);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L, 12L);
+        apply(LaneEvent.of(Kind.DONE, new Place(1, 12), 2, RECORD), LATER);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L, 12L, 13L, 14L);
+    }
+
+    @Test
+    void stoppedRowBlocksLaterRowsUntilSkipped() {
+        put(RowState.STOPPED);
+        Place next = new Place(1, 11);
+        apply(LaneEvent.of(Kind.ARRIVED, next, 0, RECORD), NOW);
+        Place older = new Place(1, 9);
+        apply(LaneEvent.of(Kind.REPLAYED_UNFENCED, older, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(9L);
+        apply(LaneEvent.of(Kind.DONE, older, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets())
+                .as("the open window ends at the stopped row")
+                .containsExactly(9L);
+        fireTimer(LATER);
+        assertThat(dispatchedOffsets()).containsExactly(9L);
+
+        apply(LaneEvent.of(Kind.SKIPPED, next, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets()).as("only a stopped row can be skipped").containsExactly(9L);
+        apply(LaneEvent.of(Kind.SKIPPED, PLACE, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(9L, 11L);
+    }
+
+    @Test
+    void replayedStoppedRowIsDispatchedFirst() {
+        put(RowState.STOPPED);
+        apply(LaneEvent.of(Kind.ARRIVED, new Place(1, 11), 0, RECORD), NOW);
+        apply(LaneEvent.of(Kind.REPLAYED_UNFENCED, PLACE, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L);
+        apply(LaneEvent.of(Kind.DONE, PLACE, 0, RECORD), NOW);
+        assertThat(dispatchedOffsets()).containsExactly(10L, 11L);
+    }
+
+    @Test
+    void fullLaneRejectsIncomingRowIfHeadCannotBeEvicted() {
+        LaneScheduler small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
+        put(RowState.WAITING);
+        LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
+        assertThat(small.mustReject(LANE, second, true, NOW)).isFalse();
+        InMemoryLaneStores.apply(
+                small, LANE, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD), NOW, this::dispatch, budget());
+
+        LaneRow third = LaneRow.fresh(new Place(1, 12), RECORD);
+        assertThat(small.mustReject(LANE, third, true, NOW)).isTrue();
+        assertThat(small.mustReject(LANE, third, false, NOW))
+                .as("the head is rejected instead")
+                .isFalse();
+        assertThat(small.mustReject(LANE, second, true, NOW))
+                .as("the row is already on the lane")
+                .isFalse();
+        InMemoryLaneStores.apply(
+                small, LANE, LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD), NOW, this::dispatch, budget());
+        assertThat(small.mustReject(LANE, third, false, NOW))
+                .as("a stopped head cannot be evicted")
+                .isTrue();
+    }
+
+    @Test
+    void largeRowEvictsHeadsUntilLaneFits() {
+        LaneScheduler small = stores.lanes(new LaneLimits(100, 1_000, 10));
+        List<Long> rejected = new ArrayList<>();
+        RowDispatcher dispatcher = (key, row) -> {
+            rejected.add(row.place().offset());
+            return Optional.of(LaneEvent.of(Kind.DEAD, row.place(), row.status().revision(), row.record()));
+        };
+        RawRecord light = RECORD.with(Headers.empty().with(HeaderName.CE_ID, "x".repeat(100)));
+        for (int offset = 10; offset < 15; offset++) {
+            LaneEvent failure = new LaneEvent(Kind.FAILED, new Place(1, offset), 1, LATER, 1, 0, light);
+            InMemoryLaneStores.apply(small, LANE, failure, NOW, dispatcher, budget());
+        }
+        assertThat(rejected).isEmpty();
+        RawRecord heavy = RECORD.with(Headers.empty().with(HeaderName.CE_ID, "x".repeat(750)));
+        LaneEvent failure = new LaneEvent(Kind.FAILED, new Place(1, 20), 1, LATER, 1, 0, heavy);
+        InMemoryLaneStores.apply(small, LANE, failure, NOW, dispatcher, budget());
+        assertThat(rejected).containsExactly(10L, 11L, 12L);
+    }
+
+    @Test
+    void reportsHeadBlockedTwiceByUnknownRow() {
+        put(RowState.DISPATCHED);
+        assertThat(apply(LaneEvent.of(Kind.BLOCKED, PLACE, 6, blockedRecord("a", "lost")), NOW))
+                .isEqualTo(LaneEventResult.CHANGED);
+        fireTimer(NOW + LaneScheduler.MIN_BACKOFF_MILLIS);
+        assertThat(apply(
+                        LaneEvent.of(Kind.BLOCKED, PLACE, 7, blockedRecord("a", "lost")),
+                        NOW + LaneScheduler.MIN_BACKOFF_MILLIS))
+                .isEqualTo(LaneEventResult.BLOCKED_BY_UNKNOWN_ROW);
+    }
+
+    @Test
+    void postponedTimerFiresLater() {
+        put(RowState.WAITING);
+        assertThat(stores.pollDueTimer(LATER)).isEqualTo(LANE);
+        lanes.postpone(LANE, LATER, LATER + 1);
+        assertThat(stores.pollDueTimer(LATER)).isNull();
+        fireTimer(LATER + 1);
+        assertThat(dispatched).hasSize(1);
+    }
+
+    @Test
+    void drainsLongLaneWithLinearReads() {
+        int rows = 10_000;
+        LaneScheduler wide = stores.lanes(new LaneLimits(100_000, 1 << 30, 1_000));
+        InMemoryLaneStores.apply(
+                wide,
+                LANE,
+                new LaneEvent(Kind.FAILED, new Place(1, 0), 1, LATER, 1, 0, RECORD),
+                NOW,
+                this::dispatch,
+                budget());
+        for (int offset = 1; offset < rows; offset++) {
+            InMemoryLaneStores.apply(
+                    wide,
+                    LANE,
+                    LaneEvent.of(Kind.BLOCKED, new Place(1, offset), 1, RECORD),
+                    NOW,
+                    this::dispatch,
+                    budget());
+        }
+        InMemoryLaneStores.apply(
+                wide, LANE, LaneEvent.of(Kind.EXPEDITED, new Place(1, 0), 1, RECORD), NOW, this::dispatch, budget());
+        for (int done = 0; done < dispatched.size(); done++) {
+            LaneRow row = dispatched.get(done);
+            InMemoryLaneStores.apply(
+                    wide, LANE, LaneEvent.of(Kind.DONE, row.place(), 1, RECORD), NOW, this::dispatch, budget());
+        }
+        assertThat(dispatched).hasSize(rows);
+        assertThat(stores.isEmpty()).isTrue();
+        // Each row is read once for its dispatch and once when it becomes the head.
+        assertThat(stores.rowsRead()).isLessThanOrEqualTo(3 * rows);
+    }
+
+    private static Stream<Arguments> cell(
+            Kind kind, Transition absent, Transition waiting, Transition dispatched, Transition stopped) {
+        return Stream.of(
+                Arguments.of(kind, RowState.ABSENT, absent),
+                Arguments.of(kind, RowState.WAITING, waiting),
+                Arguments.of(kind, RowState.DISPATCHED, dispatched),
+                Arguments.of(kind, RowState.STOPPED, stopped));
+    }
+
+    /** Stores a row at revision 5 in the given state. */
+    private void put(RowState state) {
+        if (state != RowState.ABSENT) {
+            apply(new LaneEvent(Kind.FAILED, PLACE, 5, LATER, 1, 0, RECORD), NOW - 1);
+        }
+        if (state == RowState.DISPATCHED) {
+            apply(LaneEvent.of(Kind.EXPEDITED, PLACE, 5, RECORD), NOW - 1);
+        }
+        if (state == RowState.STOPPED) {
+            apply(LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD), NOW - 1);
+        }
+    }
+
+    private static RawRecord recordWithId(String id) {
+        return RECORD.with(Headers.empty().with(HeaderName.CE_ID, id));
+    }
+
+    private static RawRecord blockedRecord(String id, String blockerId) {
+        RawRecord record = recordWithId(id);
+        return record.with(record.headers().with(HeaderName.BEHIND, blockerId));
+    }
+
+    private LaneEventResult apply(LaneEvent event, long now) {
+        return InMemoryLaneStores.apply(lanes, LANE, event, now, this::dispatch, budget());
+    }
+
+    private void fireTimer(long now) {
+        Lane lane = stores.get(LANE);
+        if (lane != null && stores.pollDueTimer(now) != null) {
+            lanes.onTimer(LANE, lane.wakeAt(), now, this::dispatch, budget());
+        }
+    }
+
+    private Optional<LaneEvent> dispatch(LaneKey key, LaneRow row) {
+        dispatched.add(row);
+        return Optional.empty();
+    }
+
+    private List<Long> dispatchedOffsets() {
+        return dispatched.stream().map(row -> row.place().offset()).toList();
+    }
+
+    private static WorkBudget budget() {
+        return new WorkBudget(1_000, 1_000, () -> 0);
+    }
+
+    private static RowState state(@org.jspecify.annotations.Nullable LaneRow row) {
+        return row == null ? RowState.ABSENT : row.state();
+    }
+
+    private static RowStatus status(@org.jspecify.annotations.Nullable LaneRow row) {
+        if (row == null) {
+            throw new AssertionError("the row is not on the lane");
+        }
+        return row.status();
+    }
+}

@@ -1,0 +1,169 @@
+package io.tailrace.router.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.lane.MemoryStore;
+import io.tailrace.router.lane.WorkBudget;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
+
+class DueIndexTest {
+
+    private final MemoryStore history = new MemoryStore();
+
+    private static final RawRecord RECORD = new RawRecord("t", 0, 0, Bytes.utf8("k"), null, Headers.empty());
+
+    /** Runs random additions (also during firing), removals, ticks and restarts. */
+    @Property(tries = 300)
+    void everythingFiresOnceInOrderAndNeverEarly(@ForAll long seed) {
+        Random random = new Random(seed);
+        MemoryStore store = new MemoryStore();
+        MemoryStore history = new MemoryStore();
+        long[] counted = {0};
+        DueIndex index = new DueIndex(store, history, count -> counted[0] = count);
+        Map<String, Long> expected = new HashMap<>();
+        int[] counter = {1_000};
+        long now = 0;
+        for (int step = 0; step < 400; step++) {
+            switch (random.nextInt(8)) {
+                case 0, 1, 2 -> {
+                    long at = now + random.nextInt(200) - 20;
+                    String id = "c" + step;
+                    index.add(command(Math.max(0, at), step, id));
+                    expected.put(id, Math.max(0, at));
+                }
+                case 3 -> {
+                    String removed = expected.keySet().stream().findFirst().orElse("");
+                    Long at = expected.remove(removed);
+                    if (at != null) {
+                        index.removeCommand("", removed);
+                    }
+                }
+                case 5 -> {
+                    String moved = expected.keySet().stream().findFirst().orElse("");
+                    if (!moved.isEmpty()) {
+                        long at = now + random.nextInt(200);
+                        index.add(command(at, Integer.parseInt(moved.substring(1)), moved));
+                        expected.put(moved, at);
+                    }
+                }
+                case 4 -> {
+                    now += random.nextInt(100);
+                    long instant = now;
+                    DueIndex firing = index;
+                    List<Long> fired = new ArrayList<>();
+                    int rows = random.nextInt(5) == 0 ? 2 : 1_000;
+                    index.fire(now, new WorkBudget(rows, 1_000, () -> 0), due -> {
+                        String id = ((DueEntry.Command) due).rowId();
+                        assertThat(due.at()).isLessThanOrEqualTo(instant);
+                        assertThat(expected.remove(id)).isEqualTo(due.at());
+                        fired.add(due.at());
+                        if (random.nextInt(4) == 0) {
+                            int more = counter[0]++;
+                            long at = due.at() + random.nextInt(100);
+                            firing.add(command(at, more, "c" + more));
+                            expected.put("c" + more, at);
+                        }
+                    });
+                    assertThat(fired).isSorted().hasSizeLessThanOrEqualTo(rows);
+                    if (rows > 2) {
+                        assertThat(expected.values()).allMatch(at -> at > instant);
+                    }
+                }
+                default -> {
+                    index = new DueIndex(store, history, count -> counted[0] = count);
+                    index.initialize();
+                }
+            }
+            assertThat(counted[0]).isEqualTo(expected.size());
+        }
+        index.fire(now + 1_000, new WorkBudget(1_000, 1_000, () -> 0), due -> {});
+        assertThat(store.entries).isEmpty();
+        assertThat(history.values()).isEmpty();
+        assertThat(counted[0]).isZero();
+    }
+
+    /** An older release stored commands that are never due, and fired others without deleting their pointers. */
+    @Test
+    void removesLeftoversOfOlderReleaseOnStart() {
+        MemoryStore store = new MemoryStore();
+        new DueIndex(store, new MemoryStore(), count -> {}).add(command(DueIndex.NOTHING_DUE, 1, "never"));
+        new DueIndex(new MemoryStore(), history, count -> {}).add(command(10, 2, "fired"));
+        DueIndex index = new DueIndex(store, history, count -> {});
+        assertThat(index.isRedundant(command(20, 3, "fired"), false)).isFalse();
+        index.initialize();
+        assertThat(store.entries).isEmpty();
+        assertThat(history.values()).isEmpty();
+    }
+
+    @Test
+    void scansStartAfterFiredEntries() {
+        MemoryStore store = new MemoryStore();
+        DueIndex index = new DueIndex(store, history, count -> {});
+        for (int i = 0; i < 1_000; i++) {
+            index.add(command(5, i, "c" + i));
+        }
+        List<String> order = new ArrayList<>();
+        Bytes lastFired = Bytes.of(new byte[0]);
+        while (index.isDue(5)) {
+            List<DueEntry> fired = new ArrayList<>();
+            index.fire(5, new WorkBudget(100, 1_000, () -> 0), fired::add);
+            // A real store would therefore scan no tombstones.
+            byte[] bound = lastFired.array();
+            assertThat(store.scans).allMatch(from -> Arrays.compareUnsigned(from.array(), bound) >= 0);
+            store.scans.clear();
+            fired.forEach(due -> order.add(((DueEntry.Command) due).rowId()));
+            lastFired = fired.isEmpty() ? lastFired : DueCodec.position((DueEntry.Command) fired.get(fired.size() - 1));
+        }
+        assertThat(order).hasSize(1_000).startsWith("c0", "c1", "c2").endsWith("c999");
+    }
+
+    @Test
+    void firesEarlierEntryAddedDuringFiring() {
+        MemoryStore store = new MemoryStore();
+        DueIndex index = new DueIndex(store, history, count -> {});
+        LaneKey lane = LaneKey.of("x", "s", "k", "-");
+        index.add(command(10, 1, "first"));
+        index.add(command(20, 2, "last"));
+        List<Long> fired = new ArrayList<>();
+        index.fire(20, new WorkBudget(100, 1_000, () -> 0), due -> {
+            fired.add(due.at());
+            if (due.at() == 10) {
+                index.add(lane, 3);
+            }
+        });
+        assertThat(fired).containsExactlyInAnyOrder(10L, 20L, 3L);
+        assertThat(index.isDue(Long.MAX_VALUE - 1)).isFalse();
+    }
+
+    @Test
+    void firesEntryAddedWithinCurrentBatchInOrder() {
+        DueIndex index = new DueIndex(new MemoryStore(), history, count -> {});
+        index.add(command(10, 1, "first"));
+        index.add(command(20, 2, "last"));
+        List<Long> fired = new ArrayList<>();
+        index.fire(20, new WorkBudget(100, 1_000, () -> 0), due -> {
+            fired.add(due.at());
+            if (due.at() == 10) {
+                index.add(command(15, 3, "between"));
+            }
+        });
+        assertThat(fired).containsExactly(10L, 15L, 20L);
+    }
+
+    private static DueEntry.Command command(long at, int offset, String id) {
+        return new DueEntry.Command(at, new Place(1, offset), 0, id, RECORD);
+    }
+}

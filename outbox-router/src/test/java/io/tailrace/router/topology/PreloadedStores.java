@@ -1,0 +1,66 @@
+package io.tailrace.router.topology;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
+import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.Stores;
+
+/** Supplies in-memory state stores preloaded with another router's data, to simulate a restart or task migration. */
+final class PreloadedStores implements Function<String, KeyValueBytesStoreSupplier> {
+
+    /** The entries by store name. */
+    final Map<String, Map<Bytes, byte[]>> contents = new HashMap<>();
+
+    Map<Bytes, byte[]> entriesOf(String store) {
+        return contents.computeIfAbsent(store, any -> new TreeMap<>());
+    }
+
+    void put(String store, Bytes key, byte[] value) {
+        entriesOf(store).put(key, value);
+    }
+
+    @Override
+    public KeyValueBytesStoreSupplier apply(String name) {
+        return new KeyValueBytesStoreSupplier() {
+            @Override
+            public String name() {
+                return name;
+            }
+
+            @Override
+            public KeyValueStore<Bytes, byte[]> get() {
+                return preloadOnInit(Stores.inMemoryKeyValueStore(name).get(), contents.getOrDefault(name, Map.of()));
+            }
+
+            @Override
+            public String metricsScope() {
+                return "in-memory";
+            }
+        };
+    }
+
+    @SuppressWarnings("unchecked")
+    private static KeyValueStore<Bytes, byte[]> preloadOnInit(
+            KeyValueStore<Bytes, byte[]> store, Map<Bytes, byte[]> entries) {
+        return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(
+                PreloadedStores.class.getClassLoader(),
+                new Class<?>[] {KeyValueStore.class},
+                (proxy, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(store, arguments);
+                        if (method.getName().equals("init")) {
+                            entries.forEach(store::put);
+                        }
+                        return result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+}

@@ -1,0 +1,86 @@
+package io.tailrace.router.topology;
+
+import static io.tailrace.contract.config.RoutesConfig.Default.NONE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.RecordKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests that routing, retries and dead letters update the router's metrics. */
+class RouterMetricValuesTest {
+
+    private static final RoutesConfig.Rule SALES = new RoutesConfig.Rule("sales.*", "shop.events.sales");
+
+    @Test
+    void eventMetricsTrackRoutingBlockingAndAttempts() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            assertThat(gauge(driver, "oldest.blocked.age")).isZero();
+            driver.clock.advance(Duration.ofMillis(70));
+            driver.sendEvent("a", "sales.order-placed", "j");
+            assertThat(counter(driver, "routed", "events")).isEqualTo(1);
+            assertThat(millis(driver, "commit.to.routed")).isEqualTo(70);
+
+            driver.sendEvent("poison", "stock.counted", "k");
+            driver.sendEvent("behind", "sales.order-placed", "k");
+            assertThat(counter(driver, "retried", "events")).isEqualTo(1);
+            assertThat(gauge(driver, "blocked.keys")).isEqualTo(1);
+            assertThat(gauge(driver, "parked.rows")).isEqualTo(2);
+            assertThat(gauge(driver, "parked.bytes")).isGreaterThan(100);
+            driver.clock.advance(Duration.ofSeconds(5));
+            assertThat(gauge(driver, "oldest.blocked.age")).isEqualTo(5);
+
+            driver.advance(Duration.ofSeconds(12));
+            assertThat(counter(driver, "routed", "events")).isEqualTo(2);
+            for (String name : List.of("blocked.keys", "parked.rows", "parked.bytes", "oldest.blocked.age")) {
+                assertThat(gauge(driver, name)).as(name).isZero();
+            }
+            assertThat(driver.registry.get("tailrace.router.blocked").timer().count())
+                    .isEqualTo(1);
+            var attempts = driver.registry.get("tailrace.router.attempts").summary();
+            assertThat(attempts.count()).as("two delivered, one dead letter").isEqualTo(3);
+            assertThat(attempts.max()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void commandMetricsTrackRetriesAndLateness() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            Map<HeaderName, String> failed = Map.of(HeaderName.WAIT, "1000", HeaderName.ATTEMPT, "1");
+            driver.reply(RecordKind.FAILED, "c", "k", 1, "1:7", failed);
+            assertThat(counter(driver, "retried", "commands")).isEqualTo(1);
+            driver.reply(RecordKind.FAILED, "c", "k", 1, "1:7", failed);
+            assertThat(counter(driver, "retried", "commands"))
+                    .as("after a duplicate reply")
+                    .isEqualTo(1);
+            driver.advance(Duration.ofSeconds(2));
+            assertThat(counter(driver, "released", "commands")).isEqualTo(1);
+
+            driver.sendCommand("d", "ship-order", "j", driver.clock.instant().plusSeconds(1));
+            driver.advance(Duration.ofMillis(1_200));
+            assertThat(counter(driver, "routed", "commands")).isEqualTo(1);
+            assertThat(millis(driver, "lateness")).isEqualTo(200);
+        }
+    }
+
+    private static double counter(RouterTestDriver driver, String name, String channel) {
+        return driver.registry
+                .get("tailrace.router." + name)
+                .tag("x", channel)
+                .counter()
+                .count();
+    }
+
+    private static double gauge(RouterTestDriver driver, String name) {
+        return driver.registry.get("tailrace.router." + name).gauge().value();
+    }
+
+    private static double millis(RouterTestDriver driver, String name) {
+        return driver.registry.get("tailrace.router." + name).timer().totalTime(TimeUnit.MILLISECONDS);
+    }
+}

@@ -1,0 +1,313 @@
+package io.tailrace.router.topology;
+
+import static io.tailrace.contract.config.RoutesConfig.Default.CONTEXT;
+import static io.tailrace.contract.header.HeaderName.ATTEMPT;
+import static io.tailrace.contract.header.HeaderName.BEHIND;
+import static io.tailrace.contract.header.HeaderName.CONTROL;
+import static io.tailrace.contract.header.HeaderName.HALTS;
+import static io.tailrace.contract.header.HeaderName.KIND;
+import static io.tailrace.contract.header.HeaderName.PLACE;
+import static io.tailrace.contract.header.HeaderName.REASON;
+import static io.tailrace.contract.header.HeaderName.SEQ;
+import static io.tailrace.contract.header.HeaderName.TURN;
+import static io.tailrace.contract.header.HeaderName.WAIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.router.lane.LaneLimits;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests keys that stop because an executor reports a command or subscription event as dead. */
+class StoppedCommandKeyTest {
+
+    private static final String REDELIVERY = "shop.commands.redelivery";
+    private static final String DLQ = "shop.commands.dlq";
+    private static final String BILLING_REDELIVERY = "shop.billing.redelivery";
+
+    @Test
+    void keyStaysStoppedUntilDeadCommandIsReplayed() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            driver.reply(RecordKind.FAILED, "dead", "k", 1, "1:10", Map.of(WAIT, "1000"));
+            replyBlocked(driver, "b", "1:11", "dead");
+            replyBlocked(driver, "c", "1:12", "dead");
+            driver.advance(Duration.ofSeconds(1));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("dead");
+            replyDead(driver, "dead", 2, "1:10");
+            List<RouterTestDriver.OutputRecord> deadLetters = driver.read(DLQ);
+            assertThat(deadLetters)
+                    .extracting(RouterTestDriver.OutputRecord::key)
+                    .containsExactly("dead");
+            assertThat(deadLetters.get(0).headers().text(HALTS))
+                    .as("the header would be outdated once the key resumes")
+                    .isEmpty();
+            driver.advance(Duration.ofDays(1));
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("no row is dispatched while the key is stopped")
+                    .isEmpty();
+
+            driver.sendControl("requeue", "dead", "k", 3, "1:10", null);
+            assertThat(driver.read(DLQ))
+                    .extracting(RouterTestDriver.OutputRecord::value)
+                    .containsExactly((String) null);
+            List<RouterTestDriver.OutputRecord> dispatched = driver.read(REDELIVERY);
+            assertThat(dispatched).extracting(RouterTestDriver.OutputRecord::id).containsExactly("dead");
+            assertThat(dispatched.get(0).text(TURN)).isEqualTo("3");
+            assertThat(dispatched.get(0).headers().text(HALTS)).isEmpty();
+            replyDead(driver, "dead", 2, "1:10");
+            assertThat(driver.read(DLQ)).as("a duplicate DEAD reply is ignored").isEmpty();
+            driver.reply(RecordKind.DONE, "dead", "k", 3, "1:10", Map.of());
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b", "c");
+        }
+    }
+
+    @Test
+    void rowArrivingAtStoppedKeyWaitsUntilSkip() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            replyBlocked(driver, "b", "1:11", "dead");
+            for (int hours = 0; hours < 24; hours++) {
+                driver.advance(Duration.ofHours(1));
+            }
+            assertThat(driver.readIds(REDELIVERY)).isEmpty();
+            assertThat(driver.readIds(DLQ)).containsExactly("dead");
+
+            // The same key is independent in another source or subscription.
+            driver.reply(RecordKind.FAILED, "x", "k", 1, "1:9", Map.of(HeaderName.CE_SOURCE, "shop/books", WAIT, "0"));
+            sendBillingRecord(driver, RecordKind.FAILED, "y", 1, "1:12", Map.of(WAIT, "0"));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("x");
+            assertThat(driver.readIds(BILLING_REDELIVERY)).containsExactly("y");
+
+            driver.sendControl("skip", "dead", "k", 2, "1:10", null);
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+            assertThat(driver.read(DLQ)).as("the dead letter is kept").isEmpty();
+            // A delayed reply from before the skip.
+            replyDead(driver, "dead", 1, "1:10");
+            driver.reply(RecordKind.DONE, "b", "k", 1, "1:11", Map.of());
+            replyBlocked(driver, "c", "1:13", "gone-since");
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("the key is not stopped again")
+                    .containsExactly("c");
+            driver.sendControl("requeue", "dead", "k", 3, "1:10", null);
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("dead");
+        }
+    }
+
+    /** The blocked row is dispatched with backoff until the DEAD reply arrives. */
+    @Test
+    void deadReplyAfterBlockedReplyStillStopsKey() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyBlocked(driver, "b", "1:11", "dead");
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+            driver.reply(RecordKind.BEHIND, "b", "k", 2, "1:11", Map.of(BEHIND, "dead"));
+            replyDead(driver, "dead", 1, "1:10");
+            driver.advance(Duration.ofDays(1));
+            assertThat(driver.readIds(REDELIVERY)).isEmpty();
+            driver.sendControl("skip", "dead", "k", 2, "1:10", null);
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+        }
+    }
+
+    /** An executor can report the replayed row's new state before the control message arrives through the WAL. */
+    @Test
+    void lateReplayMessageStillRemovesDeadLetter() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            assertThat(driver.readIds(DLQ)).containsExactly("dead");
+            driver.reply(RecordKind.FAILED, "dead", "k", 2, "1:10", Map.of(WAIT, "0"));
+            assertThat(driver.readIds(REDELIVERY)).contains("dead");
+            driver.sendControl("requeue", "dead", "k", 2, "1:10", null);
+            assertThat(driver.read(DLQ))
+                    .extracting(RouterTestDriver.OutputRecord::value)
+                    .containsExactly((String) null);
+            assertThat(driver.read(REDELIVERY))
+                    .as("the row is already dispatched")
+                    .isEmpty();
+        }
+    }
+
+    /** The operator skips the row before its dead letter exists. The dead letter is still written, and the key resumes. */
+    @Test
+    void skipBeforeDeadReplyRechecksRowAndResumesKey() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            driver.sendControl("skip", "dead", "k", 2, "1:10", null);
+            replyDead(driver, "dead", 1, "1:10");
+            List<RouterTestDriver.OutputRecord> rechecked = driver.read(REDELIVERY);
+            assertThat(rechecked).extracting(RouterTestDriver.OutputRecord::id).containsExactly("dead");
+            assertThat(rechecked.get(0).text(TURN)).isEqualTo("2");
+            replyBlocked(driver, "b", "1:11", "dead");
+            driver.reply(RecordKind.DEAD, "dead", "k", 2, "1:10", Map.of(REASON, "rejected"));
+            assertThat(driver.readIds(DLQ)).containsExactly("dead");
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+        }
+    }
+
+    @Test
+    void cancellingAllDeadCommandsResumesKey() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            replyDead(driver, "second", 1, "1:11");
+            replyBlocked(driver, "b", "1:12", "dead");
+            driver.sendControl("cancel", "second", "k", 1, "1:11", null);
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("the head still stops the key")
+                    .isEmpty();
+            driver.sendControl("cancel", "dead", "k", 1, "1:10", null);
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+        }
+    }
+
+    @Test
+    void fullStoppedLaneRejectsNewRowsThroughExecutor() {
+        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            replyBlocked(driver, "b", "1:11", "dead");
+            replyBlocked(driver, "c", "1:12", "dead");
+            replyBlocked(driver, "d", "1:13", "dead");
+            List<RouterTestDriver.OutputRecord> rejected = driver.read(REDELIVERY);
+            assertThat(rejected).extracting(RouterTestDriver.OutputRecord::id).containsExactly("d");
+            assertThat(rejected.get(0).text(KIND)).isEqualTo("bury");
+            assertThat(rejected.get(0).text(REASON)).isEqualTo("lane-overflow");
+            assertThat(rejected.get(0).text(PLACE)).isEqualTo("1:13");
+            assertThat(rejected.get(0).value()).isEqualTo("payload of d");
+            replyDead(driver, "d", 2, "1:13");
+            driver.read(DLQ);
+            driver.sendControl("skip", "dead", "k", 2, "1:10", null);
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+            driver.reply(RecordKind.DONE, "b", "k", 1, "1:11", Map.of());
+            driver.reply(RecordKind.DONE, "c", "k", 1, "1:12", Map.of());
+            replyBlocked(driver, "e", "1:14", "d");
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("the overflowed row also stops the key")
+                    .containsExactly("c");
+        }
+    }
+
+    /**
+     * While the head is still retried, an arriving row that would stop its key is rejected. For any other row, the head
+     * is rejected.
+     */
+    @Test
+    void arrivingRowDeterminesWhichRowOverflows() {
+        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), CONTEXT)) {
+            driver.reply(RecordKind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "600000", ATTEMPT, "1"));
+            replyBlocked(driver, "b", "1:11", "a");
+            driver.reply(RecordKind.BEHIND, "c", "k", 1, "1:12", Map.of(BEHIND, "a", HALTS, "true"));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("c");
+            replyBlocked(driver, "d", "1:13", "a");
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("a");
+        }
+    }
+
+    /** Covers a skip or replay message that was lost in Kafka, after which upkeep dispatches the overdue rows. */
+    @Test
+    void stoppedHeadIsRecheckedOnUpkeepDispatchOrLaterFailure() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            replyBlocked(driver, "b", "1:11", "dead");
+            driver.read(DLQ);
+            driver.sendControl("wake", "b", "k", 1, "1:11", null);
+            List<RouterTestDriver.OutputRecord> rechecked = driver.read(REDELIVERY);
+            assertThat(rechecked).extracting(RouterTestDriver.OutputRecord::id).containsExactly("dead");
+            assertThat(rechecked.get(0).text(TURN)).isEqualTo("1");
+            assertThat(rechecked.get(0).text(KIND)).isEqualTo("redelivery");
+            replyDead(driver, "dead", 1, "1:10");
+            assertThat(driver.read(DLQ))
+                    .as("the dead letter is not written twice")
+                    .isEmpty();
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("the key is still stopped")
+                    .isEmpty();
+
+            driver.reply(RecordKind.FAILED, "c", "k", 1, "1:12", Map.of(WAIT, "0"));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("dead");
+            driver.reply(RecordKind.DEAD, "dead", "k", 1, "1:10", Map.of(REASON, "rejected"));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+            assertThat(driver.read(DLQ)).isEmpty();
+        }
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            replyDead(driver, "dead", 1, "1:10");
+            driver.sendControl("wake", "dead", "k", 2, "1:10", null);
+            assertThat(driver.read(REDELIVERY))
+                    .as("the row is pending again in the database")
+                    .last()
+                    .satisfies(out -> assertThat(out.text(TURN)).isEqualTo("2"));
+        }
+    }
+
+    @Test
+    void subscriptionReplayUsesRevisionOfDeadLetter() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            stopSubscriptionKey(driver);
+            sendBillingRecord(driver, RecordKind.REPLAY, "dead", 3, "1:10", Map.of());
+            List<RouterTestDriver.OutputRecord> dispatched = driver.read(BILLING_REDELIVERY);
+            assertThat(dispatched).extracting(RouterTestDriver.OutputRecord::id).containsExactly("dead");
+            assertThat(dispatched.get(0).text(KIND)).isEqualTo("replay");
+            assertThat(dispatched.get(0).text(TURN)).isEqualTo("3");
+            sendBillingRecord(driver, RecordKind.DONE, "dead", 3, "1:10", Map.of());
+            assertThat(driver.readIds(BILLING_REDELIVERY)).containsExactly("b");
+            assertThat(driver.read("shop.commands.redelivery")).isEmpty();
+        }
+    }
+
+    @Test
+    void subscriptionEventIsSkippedOrDiscardedThroughRetryTopic() {
+        for (String action : List.of("skip", "discard")) {
+            try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+                stopSubscriptionKey(driver);
+                sendBillingRecord(driver, RecordKind.CONTROL, "b", 3, "1:11", Map.of(CONTROL, action));
+                assertThat(driver.readIds(BILLING_REDELIVERY))
+                        .as("the action targets a row that is not stopped")
+                        .isEmpty();
+                sendBillingRecord(driver, RecordKind.CONTROL, "dead", 3, "1:10", Map.of(CONTROL, action));
+                assertThat(driver.readIds(BILLING_REDELIVERY)).containsExactly("b");
+                assertThat(driver.read("shop.billing.dlq"))
+                        .extracting(RouterTestDriver.OutputRecord::value)
+                        .as(action)
+                        .isEqualTo(action.equals("skip") ? List.of() : java.util.Collections.singletonList(null));
+                sendBillingRecord(driver, RecordKind.DEAD, "dead", 3, "1:10", Map.of(HALTS, "true"));
+                sendBillingRecord(driver, RecordKind.DONE, "b", 1, "1:11", Map.of());
+                sendBillingRecord(driver, RecordKind.BEHIND, "c", 1, "1:12", Map.of());
+                assertThat(driver.readIds(BILLING_REDELIVERY))
+                        .as("a duplicate DEAD reply does not stop the key")
+                        .containsExactly("c");
+            }
+        }
+    }
+
+    /** Stops a subscription's key at a dead event, with one event waiting. */
+    private static void stopSubscriptionKey(RouterTestDriver driver) {
+        sendBillingRecord(driver, RecordKind.DEAD, "dead", 3, "1:10", Map.of(REASON, "rejected", HALTS, "true"));
+        sendBillingRecord(driver, RecordKind.BEHIND, "b", 1, "1:11", Map.of(BEHIND, "dead"));
+        driver.advance(Duration.ofDays(1));
+        assertThat(driver.readIds("shop.billing.dlq")).containsExactly("dead");
+        assertThat(driver.readIds(BILLING_REDELIVERY)).isEmpty();
+    }
+
+    private static void replyDead(RouterTestDriver driver, String id, int revision, String place) {
+        driver.reply(RecordKind.DEAD, id, "k", revision, place, Map.of(REASON, "rejected", HALTS, "true"));
+    }
+
+    private static void replyBlocked(RouterTestDriver driver, String id, String place, String blockerId) {
+        driver.reply(RecordKind.BEHIND, id, "k", 1, place, Map.of(BEHIND, blockerId));
+    }
+
+    private static void sendBillingRecord(
+            RouterTestDriver driver,
+            RecordKind kind,
+            String id,
+            int revision,
+            String seq,
+            Map<HeaderName, String> extraHeaders) {
+        Headers.Builder headers = RouterTestDriver.rawHeaders(id, "sales.order", "k", kind).toBuilder()
+                .put(SEQ, seq)
+                .put(TURN, revision)
+                .put(PLACE, seq);
+        extraHeaders.forEach(headers::put);
+        driver.pipe(driver.topics.retry(RouterTestDriver.SUBSCRIPTION), headers.build(), "k", "payload of " + id);
+    }
+}

@@ -1,0 +1,41 @@
+package io.tailrace.proof;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+
+/** Draws kill points in a seeded random order, so that all are used equally often. Not thread-safe. */
+public final class KillPointDeck<P extends Comparable<P>> {
+
+    private final List<P> all;
+    private final Random random;
+    private final List<P> remaining = new ArrayList<>();
+
+    private KillPointDeck(List<P> all, Random random) {
+        this.all = all;
+        this.random = random;
+    }
+
+    public static <P extends Comparable<P>> KillPointDeck<P> of(Collection<P> points, Random random) {
+        if (points.isEmpty()) {
+            throw new IllegalArgumentException("at least one kill point is required");
+        }
+        return new KillPointDeck<>(points.stream().sorted().toList(), random);
+    }
+
+    /** Returns the next point. Reshuffles after all points have been drawn. */
+    public P draw() {
+        if (remaining.isEmpty()) {
+            remaining.addAll(all);
+            Collections.shuffle(remaining, random);
+        }
+        return remaining.remove(remaining.size() - 1);
+    }
+
+    /** Requeues a missed point after the remaining ones, so that a point that is hard to hit does not delay the others. */
+    public void putBack(P point) {
+        remaining.add(0, point);
+    }
+}

@@ -1,0 +1,15 @@
+package io.tailrace.proof;
+
+/** Thrown when a crash test cannot continue, for example after a timeout. The run has no result. */
+public final class ProofAbortedException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    public ProofAbortedException(String message) {
+        super(message);
+    }
+
+    ProofAbortedException(RuntimeException cause) {
+        super(cause.getMessage(), cause);
+    }
+}

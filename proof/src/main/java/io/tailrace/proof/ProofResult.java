@@ -1,0 +1,102 @@
+package io.tailrace.proof;
+
+import io.tailrace.proof.delivery.DeliveryFindings;
+import io.tailrace.proof.delivery.ViolationExamples;
+import io.tailrace.proof.load.EnumCounts;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The result of a crash test: figures in print order, violations and coverage gaps. A gap is a situation that never
+ * occurred and was therefore not tested. Not thread-safe.
+ */
+public final class ProofResult {
+
+    private final Map<String, Object> json = new LinkedHashMap<>();
+    private final List<String> examples = new ArrayList<>();
+    private final List<String> gaps = new ArrayList<>();
+    private final Map<String, Long> killsByPoint;
+    private boolean clean = true;
+
+    public ProofResult(long seed, EnumCounts<?> kills) {
+        killsByPoint = kills.byKey();
+        put("seed", seed);
+        put("kills", kills.total());
+        put("killsByPoint", killsByPoint);
+    }
+
+    public void put(String key, Object value) {
+        json.put(key, value);
+    }
+
+    /** Adds a count that must be zero. */
+    public void addViolations(String key, long count) {
+        put(key, count);
+        clean &= count == 0;
+    }
+
+    /** Adds the counts of missing, duplicated and reordered rows, with their examples. */
+    public void addViolations(DeliveryFindings found) {
+        addViolations("missing", found.missing());
+        addViolations("duplicated", found.duplicated());
+        addViolations("orderViolations", found.orderViolations());
+        addExamples(found.examples());
+    }
+
+    /** Adds the attempts, by row id, that rows used without a failure of their own. */
+    public void addUnexpectedAttempts(Map<String, Integer> attemptsById) {
+        addViolations("attemptsBurnedByOutage", attemptsById.values().stream().reduce(0, Integer::sum));
+        attemptsById.entrySet().stream()
+                .limit(ViolationExamples.LIMIT)
+                .forEach(row ->
+                        examples.add("%d unexpected attempts used by row %s".formatted(row.getValue(), row.getKey())));
+    }
+
+    public void addExamples(List<String> more) {
+        examples.addAll(more);
+    }
+
+    /** Adds a count that leaves a gap if it is zero. */
+    public void expectNonZero(String key, long count, String gap) {
+        put(key, count);
+        if (count == 0) {
+            addGap(gap);
+        }
+    }
+
+    /** Adds a gap for each kill point that was never hit. */
+    public void expectEveryPoint(String prefix) {
+        killsByPoint.forEach((point, count) -> {
+            if (count == 0) {
+                addGap("%s at %s, so that point is untested. Run again with more kills.".formatted(prefix, point));
+            }
+        });
+    }
+
+    public void addGap(String text) {
+        gaps.add(text);
+    }
+
+    public Map<String, Object> json() {
+        return Collections.unmodifiableMap(json);
+    }
+
+    /** Whether there is no violation. */
+    public boolean isClean() {
+        return clean;
+    }
+
+    /** Whether there is neither a violation nor a gap. */
+    public boolean isProved() {
+        return clean && gaps.isEmpty();
+    }
+
+    /** Examples of violations, then all gaps. */
+    public List<String> findings() {
+        return Stream.concat(examples.stream(), gaps.stream()).toList();
+    }
+}

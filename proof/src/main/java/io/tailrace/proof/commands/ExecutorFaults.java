@@ -1,0 +1,145 @@
+package io.tailrace.proof.commands;
+
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.KillPointDeck;
+import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.ProofProcess;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.ExecutorChildSettings;
+import io.tailrace.proof.child.ExecutorMain;
+import io.tailrace.proof.child.KillPointInterceptor;
+import io.tailrace.proof.child.ParentChannel;
+import io.tailrace.proof.child.ScriptedHandler;
+import io.tailrace.proof.load.RowInserter;
+import io.tailrace.proof.load.WriterPool;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+
+/** Runs two executors and injects one fault at a time while commands flow. Not thread-safe. */
+final class ExecutorFaults {
+
+    /** The faults. The first five kill an executor at the {@link KillPointInterceptor.ExecutorStep} of the same name. */
+    enum Point {
+        BEFORE_CLAIM,
+        IN_HANDLER,
+        BEFORE_RETRY_RECORD,
+        BEFORE_DONE,
+        BEFORE_OFFSET,
+        /** SIGSTOP inside a handler, for longer than the session, the lease and the handler timeout. */
+        STOPPED,
+        /** The server ends the sessions of all executors while a handler runs. */
+        SESSIONS_ENDED,
+        /** SIGKILL at any moment, sometimes for both executors. */
+        RANDOM
+    }
+
+    private static final List<String> NAMES = List.of("executor-a", "executor-b");
+    private static final int ROWS_PER_FAULT = 250;
+    private static final int TRICKLE_ROWS = 40;
+
+    /** No rows are added to a backlog of this size, so that a busy machine finishes. */
+    private static final int MAX_BACKLOG = 400;
+
+    private final Testbed testbed;
+    private final WriterPool writers;
+    private final boolean control;
+    private final Random random;
+    private final KillPointDeck<Point> deck;
+    private final List<ProofProcess> executors = new ArrayList<>();
+    /** Command ids, once for each run that may have exceeded the handler timeout. */
+    private final List<String> timedOut = new ArrayList<>();
+
+    /** Starts both executors and waits until they run. */
+    ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) {
+        this.testbed = testbed;
+        this.writers = writers;
+        this.control = settings.isControl();
+        this.random = new Random(settings.seed());
+        this.deck = KillPointDeck.of(EnumSet.allOf(Point.class), random);
+        NAMES.forEach(name -> executors.add(start(name)));
+        requireRunning();
+    }
+
+    /** Injects the next fault and waits until both executors run again. */
+    Point injectNext() throws SQLException {
+        Point point = deck.draw();
+        writers.allow(ROWS_PER_FAULT);
+        int victim = random.nextInt(2);
+        switch (point) {
+            case STOPPED -> pauseInHandler(executors.get(victim));
+            case SESSIONS_ENDED -> endSessions(executors.get(victim));
+            case RANDOM -> {
+                Wait.millis(random.nextInt(600));
+                if (random.nextInt(3) == 0) {
+                    restart(1 - victim);
+                }
+                restart(victim);
+            }
+            default -> {
+                block(executors.get(victim), KillPointInterceptor.ExecutorStep.valueOf(point.name()));
+                Wait.millis(random.nextInt(80));
+                restart(victim);
+            }
+        }
+        requireRunning();
+        return point;
+    }
+
+    /** The attempts, by command id, that faults may rightly have cost: handler timeouts, and crashes of a suspected command. */
+    Map<String, Integer> excusedAttempts() throws SQLException {
+        List<String> ids = new ArrayList<>(timedOut);
+        executors.forEach(executor -> ids.addAll(executor.reports(ScriptedHandler.SLOW_RUN)));
+        ids.addAll(testbed.sql.texts("SELECT id FROM tailrace.internal_command WHERE last_error LIKE 'WorkerDied%'"));
+        return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
+    }
+
+    /** The handler wakes up after its transaction has ended and the other executor has run its command. */
+    private void pauseInHandler(ProofProcess victim) throws SQLException {
+        block(victim, KillPointInterceptor.ExecutorStep.IN_HANDLER);
+        victim.pause();
+        String locked = "SELECT id FROM %1$s AND id NOT IN (SELECT id FROM %1$s FOR UPDATE SKIP LOCKED)";
+        timedOut.addAll(testbed.sql.texts(locked.formatted(RowInserter.PENDING_COMMANDS)));
+        Wait.millis(ExecutorChildSettings.LEASE.toMillis() + 1_500);
+        victim.resume();
+        victim.send(ParentChannel.GO);
+    }
+
+    private void endSessions(ProofProcess victim) throws SQLException {
+        block(victim, KillPointInterceptor.ExecutorStep.IN_HANDLER);
+        testbed.sql.execute(
+                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'tailrace-executor'");
+        victim.send(ParentChannel.GO);
+    }
+
+    private void block(ProofProcess victim, KillPointInterceptor.ExecutorStep step) throws SQLException {
+        victim.blockAt(step, 1 + random.nextInt(3), Duration.ofMillis(200), () -> {
+            boolean idle = writers.allowance() <= 0 && testbed.pendingCommands() < MAX_BACKLOG;
+            writers.allow(idle ? TRICKLE_ROWS : 0);
+        });
+    }
+
+    private void restart(int victim) {
+        executors.get(victim).kill();
+        timedOut.addAll(executors.get(victim).reports(ScriptedHandler.SLOW_RUN));
+        executors.set(victim, start(NAMES.get(victim)));
+    }
+
+    private ProofProcess start(String name) {
+        return testbed.start(
+                name,
+                ExecutorMain.class,
+                "192m",
+                new ExecutorChildSettings(testbed.childSettings(), name, control).arguments());
+    }
+
+    private void requireRunning() {
+        executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
+    }
+}

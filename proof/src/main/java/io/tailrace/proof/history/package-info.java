@@ -1,8 +1,0 @@
-/**
- * Compares committed rows with their deliveries, dead letters and replays, for the router's and executor's crash tests.
- * Performs no I/O.
- */
-@NullMarked
-package io.tailrace.proof.history;
-
-import org.jspecify.annotations.NullMarked;

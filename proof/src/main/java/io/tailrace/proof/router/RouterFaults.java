@@ -1,0 +1,229 @@
+package io.tailrace.proof.router;
+
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.KillPointDeck;
+import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.ProofAbortedException;
+import io.tailrace.proof.ProofProcess;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.ChildSettings;
+import io.tailrace.proof.child.RouterChildSettings;
+import io.tailrace.proof.router.TopicObserver.ObservedState;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * Kills one of two routers at a chosen point while rows wait for a retry.
+ *
+ * <p>Before each kill it writes events that have no route yet, followed by more rows of their keys. It then deploys the
+ * route, so that the retry succeeds on whichever router owns the key. A kill point counts only if it was observed. Not
+ * thread-safe.
+ */
+final class RouterFaults {
+
+    /** Where a router is killed, and when it comes back. */
+    enum Point {
+        /** It is paused with uncommitted records at a destination. */
+        OPEN_TRANSACTION,
+        /** A row's failure is committed, and the router comes back after the row's delay. */
+        PAST_DELAY,
+        /** Within one delay, the other router takes over the waiting rows and this one takes its share back. */
+        MID_DELAY,
+        /** It is starting after a graceful stop. */
+        STARTING,
+        /** Any moment while rows flow. */
+        RANDOM
+    }
+
+    private static final int KEYS = 12;
+    private static final int MAX_PAUSE_MS = 500;
+    private static final int MAX_CHECKS = 200;
+
+    /** Long enough for two rebalances: one after a router's session expires, and one after it rejoins. */
+    private static final Duration LONG_RETRY_DELAY = ChildSettings.SESSION_TIMEOUT.multipliedBy(4);
+
+    private final Testbed testbed;
+    private final RouterPair routers;
+    private final RouterProofAdmin admin;
+    private final EventInserter events;
+    private final TopicObserver observer;
+    private final KillSettings settings;
+    private final Clock clock;
+    private final Random random;
+    private final KillPointDeck<Point> deck;
+    private final Set<String> excused = new HashSet<>();
+
+    RouterFaults(
+            Testbed testbed,
+            RouterPair routers,
+            RouterProofAdmin admin,
+            EventInserter events,
+            TopicObserver observer,
+            KillSettings settings,
+            Clock clock) {
+        this.routers = routers;
+        this.admin = admin;
+        this.testbed = testbed;
+        this.events = events;
+        this.observer = observer;
+        this.settings = settings;
+        this.clock = clock;
+        this.random = new Random(settings.seed());
+        this.deck = KillPointDeck.of(EnumSet.allOf(Point.class), random);
+    }
+
+    /** Kills one router and waits until both run again. Returns the point that was actually hit. */
+    Point inject() throws SQLException {
+        int victim = chooseVictim();
+        Point wanted = deck.draw();
+        Point hit = inject(wanted, victim);
+        routers.requireRunning();
+        if (hit != wanted && !settings.isControl()) {
+            deck.putBack(wanted);
+        }
+        return hit;
+    }
+
+    /**
+     * Returns the rows whose retry was due before their route was deployed. On a slow machine they correctly become
+     * dead letters.
+     */
+    Set<String> excused() {
+        return Set.copyOf(excused);
+    }
+
+    private Point inject(Point point, int victim) throws SQLException {
+        return switch (point) {
+            case OPEN_TRANSACTION -> killInTransaction(victim);
+            case PAST_DELAY -> killPastDelay(victim);
+            case MID_DELAY -> killMidDelay(victim);
+            case STARTING -> killWhileStarting(victim);
+            case RANDOM -> killAtRandom(victim);
+        };
+    }
+
+    private Point killAtRandom(int victim) throws SQLException {
+        List<String> failing = writeFailing();
+        Wait.millis(random.nextInt(MAX_PAUSE_MS));
+        routers.kill(victim);
+        deploy(failing);
+        routers.start(victim);
+        return Point.RANDOM;
+    }
+
+    /** Pauses the router inside a transaction, then kills it. */
+    private Point killInTransaction(int victim) throws SQLException {
+        List<String> failing = writeFailing();
+        boolean isOpen = pauseInTransaction(victim);
+        routers.kill(victim);
+        deploy(failing);
+        routers.start(victim);
+        return isOpen ? Point.OPEN_TRANSACTION : Point.RANDOM;
+    }
+
+    private boolean pauseInTransaction(int victim) {
+        if (settings.isControl()) {
+            // At-least-once mode uses no transactions.
+            Wait.millis(random.nextInt(MAX_PAUSE_MS));
+            return false;
+        }
+        for (int check = 0; check < MAX_CHECKS; check++) {
+            routers.get(victim).pause();
+            if (admin.isTransactionOpen()) {
+                return true;
+            }
+            routers.get(victim).resume();
+            Wait.millis(random.nextInt(50));
+        }
+        throw new ProofAbortedException(
+                routers.name(victim) + " was never seen with an open transaction; check that rows are being routed");
+    }
+
+    private Point killPastDelay(int victim) throws SQLException {
+        List<String> failing = writeFailing();
+        List<RouterOutputRecord> failures = awaitFailed(failing);
+        routers.kill(victim);
+        deploy(failing);
+        long lastRetryMillis =
+                failures.stream().mapToLong(RouterOutputRecord::notBefore).max().orElseThrow();
+        Wait.millis(lastRetryMillis - clock.millis() + random.nextInt(MAX_PAUSE_MS));
+        routers.start(victim);
+        return Point.PAST_DELAY;
+    }
+
+    private Point killMidDelay(int victim) throws SQLException {
+        int other = 1 - victim;
+        routers.deploy(routers.routes().withDelay(LONG_RETRY_DELAY));
+        List<String> failing = writeFailing();
+        List<RouterOutputRecord> failures = awaitFailed(failing);
+        routers.kill(victim);
+        ProofProcess next = routers.prepare(victim);
+        admin.awaitOwned(routers.name(other), routers.name(victim));
+        routers.start(victim, next);
+        admin.awaitOwned(routers.name(victim), "");
+        routers.requireRunning();
+        long firstRetryMillis =
+                failures.stream().mapToLong(RouterOutputRecord::notBefore).min().orElseThrow();
+        boolean isInTime = clock.millis() < firstRetryMillis;
+        routers.deploy(routers.routes().withDelay(RouterChildSettings.RETRY_DELAY));
+        deploy(failing);
+        return isInTime ? Point.MID_DELAY : Point.RANDOM;
+    }
+
+    private Point killWhileStarting(int victim) throws SQLException {
+        List<String> failing = writeFailing();
+        deploy(failing);
+        routers.stop(victim);
+        routers.start(victim);
+        routers.get(victim).awaitReport(Health.State.STARTING.name());
+        Wait.millis(random.nextInt(MAX_PAUSE_MS));
+        boolean hasStarted = routers.kill(victim);
+        routers.start(victim);
+        return hasStarted ? Point.RANDOM : Point.STARTING;
+    }
+
+    /**
+     * For several keys, writes a row that only the next deployment can route, and two more rows. Returns the ids of the
+     * failing rows.
+     */
+    private List<String> writeFailing() throws SQLException {
+        int deployment = routers.routes().deployment() + 1;
+        List<String> failing = new ArrayList<>();
+        for (int i = 0; i < KEYS; i++) {
+            String key = "later/" + i;
+            failing.add(events.insert(RouterProofNames.routedFrom(deployment), key));
+            events.insert(RouterProofNames.SHOP, key);
+            events.insert(RouterProofNames.SHOP, key);
+        }
+        events.commit();
+        return failing;
+    }
+
+    private List<RouterOutputRecord> awaitFailed(List<String> failing) {
+        testbed.requireInTime(
+                observer.await(ObservedState.FAILED, failing), "rows without a route did not reach the retry topic");
+        return observer.latest(ObservedState.FAILED, failing);
+    }
+
+    private void deploy(List<String> failing) {
+        routers.deploy(routers.routes().nextDeployment());
+        long deployedMillis = clock.millis();
+        observer.latest(ObservedState.FAILED, failing).stream()
+                .filter(failure -> failure.notBefore() <= deployedMillis)
+                .forEach(failure -> excused.add(failure.id()));
+    }
+
+    /** Chooses a router that owns partitions, because only such a router has waiting rows. */
+    private int chooseVictim() {
+        int first = random.nextInt(2);
+        return admin.countOwnedPartitions(routers.name(first)) > 0 ? first : 1 - first;
+    }
+}

@@ -1,0 +1,83 @@
+package io.tailrace.proof.router;
+
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.child.HandlerScript;
+import io.tailrace.proof.load.RowInserter;
+import io.tailrace.proof.load.WriterPool;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Random;
+
+/**
+ * Inserts random events and commands during the router's crash test, at a rate that one router can handle. Each writer
+ * has its own ordering keys. Most rows are delivered immediately. Some fail at first, become dead letters or wait for a
+ * deleted topic.
+ */
+record RouterWorkload(int number, Random random, RowInserter inserts) implements WriterPool.Writer {
+
+    private static final int WRITERS = 4;
+    private static final int KEYS_PER_WRITER = 15;
+    private static final int MAX_ROWS = 8;
+    private static final int MAX_PAUSE_MS = 100;
+    private static final int MAX_DELAY_MS = 4_000;
+
+    static void start(WriterPool writers) {
+        writers.start(WRITERS, (number, random) -> new RouterWorkload(number, random, new RowInserter(number)));
+    }
+
+    @Override
+    public void step(Connection connection) throws SQLException {
+        for (int rows = 1 + random.nextInt(MAX_ROWS); rows > 0; rows--) {
+            insertRow(connection, number + "/" + random.nextInt(KEYS_PER_WRITER));
+        }
+        if (random.nextInt(12) == 0) {
+            connection.rollback();
+        } else {
+            connection.commit();
+        }
+        Wait.millis(random.nextInt(MAX_PAUSE_MS));
+    }
+
+    /** This proof has no database outage. */
+    @Override
+    public void connectionLost(SQLException cause) throws SQLException {
+        throw cause;
+    }
+
+    private void insertRow(Connection connection, String key) throws SQLException {
+        int choice = random.nextInt(200);
+        if (choice < 138) {
+            inserts.insertEvent(connection, RouterProofNames.SHOP, key, false);
+        } else if (choice < 150) {
+            inserts.insertEvent(connection, RouterProofNames.SHOP, null, false);
+        } else if (choice < 164) {
+            inserts.insertEvent(connection, RouterProofNames.SMALL, key, random.nextInt(8) == 0);
+        } else if (choice < 176) {
+            // Use separate keys, so that the deleted topic does not block other rows.
+            inserts.insertEvent(
+                    connection, RouterProofNames.DELETED, random.nextBoolean() ? "away/" + key : null, false);
+        } else if (choice < 198) {
+            insertCommand(connection, key);
+        } else if (choice < 199) {
+            inserts.insertEvent(connection, RouterProofNames.UNROUTED, key, false);
+        } else {
+            inserts.insertEvent(connection, RouterProofNames.INVALID, key, false);
+        }
+    }
+
+    /** Commands with a key are due immediately, so that they become due in commit order. */
+    private void insertCommand(Connection connection, String key) throws SQLException {
+        int choice = random.nextInt(20);
+        if (choice < 10) {
+            inserts.insertCommand(connection, key, 0, HandlerScript.WELL);
+        } else if (choice < 12) {
+            inserts.insertCommand(connection, key, 0, HandlerScript.failing(1 + random.nextInt(2)));
+        } else if (choice < 19) {
+            inserts.insertCommand(connection, null, 1 + random.nextInt(MAX_DELAY_MS), HandlerScript.WELL);
+        } else if (random.nextBoolean()) {
+            inserts.insertCommand(connection, key, 0, new HandlerScript(0, 0, 0, HandlerScript.FinalOutcome.REJECTED));
+        } else {
+            inserts.insertCommand(connection, null, RowInserter.FAR_AHEAD_MS, HandlerScript.WELL);
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.proof.capture;
+
+import org.jspecify.annotations.NullMarked;

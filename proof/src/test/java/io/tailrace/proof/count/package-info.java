@@ -1,4 +1,0 @@
-@NullMarked
-package io.tailrace.proof.count;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.proof.delivery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.tailrace.proof.history;
-
-import org.jspecify.annotations.NullMarked;

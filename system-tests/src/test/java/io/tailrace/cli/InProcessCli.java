@@ -1,0 +1,40 @@
+package io.tailrace.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+
+/** Runs command-line verbs in the test's JVM. */
+public final class InProcessCli {
+    private InProcessCli() {}
+
+    /** Returns all output of a verb that must succeed. The arguments are separated by spaces. */
+    public static String run(String arguments, Path config) {
+        List<String> all = new ArrayList<>(List.of(arguments.split(" ")));
+        all.addAll(List.of("--config", config.toString()));
+        StringWriter output = new StringWriter();
+        int exitCode = Tailrace.commandLine()
+                // The default strategy would change the log levels of this JVM.
+                .setExecutionStrategy(new CommandLine.RunLast())
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(all.toArray(String[]::new));
+        assertThat(exitCode)
+                .withFailMessage("`%s` exited with code %d: %s", arguments, exitCode, output)
+                .isZero();
+        return output.toString();
+    }
+
+    /** Reads a configuration file as the verbs do. */
+    public static TailraceConfig readConfig(Path config) {
+        return CommandLine.populateCommand(new ConfigOption(), "--config", config.toString())
+                .read();
+    }
+}

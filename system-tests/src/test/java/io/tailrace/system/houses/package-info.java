@@ -1,8 +1,0 @@
-/**
- * Runs one workload on several server setups, with the rights of docs/run/rights.md. Classes are not thread-safe unless
- * documented otherwise.
- */
-@NullMarked
-package io.tailrace.system.houses;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,95 @@
+package io.tailrace.system.setups;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Runs the workload on one server setup and formats the result as a table row. */
+final class SetupRun {
+
+    private static final String ROW_FORMAT = "%-9s %-10s %-8s %4s %7s %7s %12s  %-7s  %s";
+    static final String HEADER = ROW_FORMAT.formatted(
+            "house", "PostgreSQL", "Kafka", "rows", "missing", "doubled", "out of order", "result", "traits");
+
+    private final ServerSetup setup;
+    private final List<String> problems = new ArrayList<>();
+    private String postgres = "-";
+    private String kafka = "-";
+    private String result = "FAILED";
+    private @Nullable DeliveryCounts counts;
+
+    SetupRun(ServerSetup setup) {
+        this.setup = setup;
+    }
+
+    void run(Path logs, Path data) {
+        try (ExternalPrograms programs = new ExternalPrograms(logs)) {
+            List<String> jars = programs.resolveJars(setup);
+            if (setup.has(SetupTrait.TLS)) {
+                SetupCredentials.writeCertificates(programs);
+            }
+            try (SetupDatabase database = new SetupDatabase(setup, programs, jars)) {
+                database.prepare();
+                postgres = database.execute("SHOW server_version").get(0);
+                SetupBroker broker = new SetupBroker(setup, programs);
+                broker.start(jars, data.resolve("kafka"));
+                kafka = broker.version();
+                try (SetupDeployment parts =
+                        new SetupDeployment(setup, programs, database, broker, data.resolve("state"))) {
+                    runWorkload(new SetupWorkload(database, broker, parts), parts);
+                }
+            }
+        } catch (ExternalPrograms.MissingProgramException missing) {
+            result = "not run";
+            problems.add("not run. " + missing.getMessage());
+        } catch (Exception | AssertionError failure) {
+            recordFailure(failure);
+        }
+        if (problems.isEmpty()) {
+            result = "green";
+        }
+    }
+
+    List<String> problems() {
+        return problems;
+    }
+
+    String formatRow() {
+        String traits = setup.traits().stream().map(trait -> trait.label).collect(Collectors.joining("; "));
+        return counts == null
+                ? ROW_FORMAT.formatted(setup.name(), postgres, kafka, "-", "-", "-", "-", result, traits)
+                : ROW_FORMAT.formatted(
+                        setup.name(),
+                        postgres,
+                        kafka,
+                        counts.rows(),
+                        counts.missing(),
+                        counts.duplicates(),
+                        counts.outOfOrder(),
+                        result,
+                        traits);
+    }
+
+    private void runWorkload(SetupWorkload workload, SetupDeployment parts) throws Exception {
+        try {
+            workload.run(setup);
+        } catch (Exception | AssertionError failure) {
+            recordFailure(failure);
+            problems.add("health of the parts: " + parts.health());
+        }
+        parts.close();
+        problems.addAll(workload.denials());
+        counts = workload.countDeliveries();
+        if (!counts.isClean()) {
+            problems.add(counts.toString());
+        }
+    }
+
+    private void recordFailure(Throwable failure) {
+        LoggerFactory.getLogger(SetupRun.class).error("Setup {} failed", setup.name(), failure);
+        problems.add(failure.toString());
+    }
+}

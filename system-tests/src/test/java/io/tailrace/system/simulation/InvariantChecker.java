@@ -1,0 +1,132 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.router.topology.SimulatedRouter;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Records deliveries and dead letters during a simulation and throws {@link GuaranteeViolation} when a guarantee is broken. */
+final class InvariantChecker {
+
+    private final boolean allowsDuplicates;
+
+    /** Delivered or completed rows, in the order in which they finished. */
+    private final List<ModelRow> done = new ArrayList<>();
+
+    private final Map<String, TopicRecord> deadLetters = new TreeMap<>();
+
+    private boolean hasFailedOver;
+
+    InvariantChecker(boolean allowsDuplicates) {
+        this.allowsDuplicates = allowsDuplicates;
+    }
+
+    void done(ModelRow row) {
+        row.effects++;
+        done.add(row);
+        if (row.effects > 1) {
+            throw new GuaranteeViolation(Guarantee.DONE_ONCE, row + " was processed twice");
+        }
+    }
+
+    void recordDelivery(ModelRow event) {
+        if (event.effects == 0 || !allowsDuplicates) {
+            done(event);
+        }
+    }
+
+    List<ModelRow> done() {
+        return done;
+    }
+
+    /** Discards the command completions that a failover has lost. Delivered events stay delivered. */
+    void rollBackTo(List<ModelRow> surviving) {
+        hasFailedOver = true;
+        done.removeIf(row -> !row.isEvent() && !surviving.contains(row));
+    }
+
+    /** Checks that a row has used no more attempts than it had failures. */
+    void checkAttempts(ModelRow row, int stamped) {
+        if (stamped > row.failures) {
+            throw new GuaranteeViolation(
+                    Guarantee.NO_ATTEMPT_WITHOUT_FAILURE,
+                    "%s has failed %d times and used %d attempts".formatted(row, row.failures, stamped));
+        }
+    }
+
+    /** Checks that a lane overflow does not reject a row that never failed. */
+    void checkRejection(ModelRow row, Reason reason) {
+        boolean mustSurvive = row.failures == 0 && !hasFailedOver && !row.key.startsWith("h");
+        if (mustSurvive && reason == Reason.LANE_OVERFLOW) {
+            throw new GuaranteeViolation(
+                    Guarantee.NO_ATTEMPT_WITHOUT_FAILURE, "%s never failed and is dead: %s".formatted(row, reason));
+        }
+    }
+
+    void recordDeadLetter(TopicRecord letter) {
+        Bytes key = letter.key();
+        String id = letter.topic() + " " + (key == null ? "" : key.utf8());
+        if (letter.value() == null) {
+            deadLetters.remove(id);
+        } else {
+            deadLetters.put(id, letter);
+        }
+    }
+
+    /** Checks that the rows of each key finished in commit order, except for legitimately reordered rows. */
+    void checkOrder(Collection<ModelRow> committed) {
+        Map<ModelRow, Integer> places = new HashMap<>();
+        committed.forEach(row -> places.put(row, places.size()));
+        Map<String, List<ModelRow>> byKey = done.stream()
+                .filter(row -> !row.reordered && places.containsKey(row))
+                .collect(Collectors.groupingBy(
+                        row -> row.isEvent() ? "events of " + row.key + " in " + row.topic : "commands of " + row.key));
+        byKey.forEach((key, rows) -> {
+            for (int i = 1; i < rows.size(); i++) {
+                if (places.getOrDefault(rows.get(i - 1), 0) > places.getOrDefault(rows.get(i), 0)
+                        && !allowsDuplicates) {
+                    throw new GuaranteeViolation(Guarantee.IN_ORDER, "%s: %s".formatted(key, rows));
+                }
+            }
+        });
+    }
+
+    /** Whether a failover has happened. A dead letter may then outlive the row's dead status. */
+    boolean hasFailedOver() {
+        return hasFailedOver;
+    }
+
+    /** Checks that a dead command has a dead letter, which is how operators learn of it. */
+    void checkHasDeadLetter(ModelRow command) {
+        if (!deadLetters.containsKey(SimulatedRouter.topics().deadLetters(Topics.COMMANDS) + " " + command.id)) {
+            throw new GuaranteeViolation(Guarantee.DEAD_LETTER, command + " is dead and has no dead letter");
+        }
+    }
+
+    /** Removes and returns the event's dead letter, or null if it has none. */
+    @Nullable
+    TopicRecord removeDeadLetter(ModelRow event) {
+        return deadLetters.remove(SimulatedRouter.topics().deadLetters(event.channel()) + " " + event.id);
+    }
+
+    /**
+     * Checks that no dead letter remains once all rows are done. After a failover, one may remain until it is replayed
+     * or expires.
+     */
+    void checkNoDeadLetters() {
+        if (!deadLetters.isEmpty() && !hasFailedOver) {
+            throw new GuaranteeViolation(
+                    Guarantee.NOTHING_LEFT, "dead letters of rows that are done: " + deadLetters.keySet());
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.schema.Ownership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Runs simulation scenarios on a dedicated database and shrinks those that fail. Not thread-safe. */
+final class ScenarioRunner implements AutoCloseable {
+
+    private final SimulatedPipeline.Sessions sessions;
+    private final List<Connection> connections = new ArrayList<>();
+    private final Path directory;
+
+    /** The database must be empty. */
+    ScenarioRunner(String url, String name) throws SQLException, IOException {
+        Ownership owner = Ownership.of(new Namespace("shop"), name);
+        try (Connection connection = DriverManager.getConnection(url)) {
+            SimulatedDatabase.prepare(connection, owner);
+        }
+        this.sessions = new SimulatedPipeline.Sessions(openSession(url), openSession(url), openSession(url), owner);
+        this.directory = Files.createTempDirectory("tailrace-simulation-");
+    }
+
+    private SimulatedDatabase openSession(String url) throws SQLException {
+        Connection connection = DriverManager.getConnection(url);
+        connections.add(connection);
+        return new SimulatedDatabase(connection);
+    }
+
+    /** Runs a scenario and returns the first violation, or null if there is none. */
+    @Nullable
+    GuaranteeViolation run(SimulationScenario scenario) throws SQLException {
+        try (SimulatedPipeline world = new SimulatedPipeline(scenario, sessions, directory)) {
+            for (SimulationStep step : scenario.steps()) {
+                step.apply(world);
+            }
+            new ScenarioFinisher(world).finish();
+            return null;
+        } catch (GuaranteeViolation violation) {
+            return violation;
+        }
+    }
+
+    /** Removes steps in ever smaller chunks, as long as the same guarantee is still violated. */
+    SimulationScenario shrink(SimulationScenario failing, GuaranteeViolation.Guarantee guarantee) throws SQLException {
+        SimulationScenario shortest = failing;
+        for (int size = Math.max(1, failing.steps().size() / 2); size > 0; ) {
+            boolean isShorter = false;
+            for (int from = 0; from < shortest.steps().size(); ) {
+                List<SimulationStep> fewer = new ArrayList<>(shortest.steps());
+                fewer.subList(from, Math.min(from + size, fewer.size())).clear();
+                GuaranteeViolation violation = run(shortest.withSteps(fewer));
+                if (violation != null && violation.guarantee() == guarantee) {
+                    shortest = shortest.withSteps(fewer);
+                    isShorter = true;
+                } else {
+                    from += size;
+                }
+            }
+            size = isShorter ? Math.min(size, Math.max(1, shortest.steps().size() / 2)) : size / 2;
+        }
+        return shortest;
+    }
+
+    @Override
+    public void close() throws SQLException {
+        for (Connection connection : connections) {
+            connection.close();
+        }
+    }
+}

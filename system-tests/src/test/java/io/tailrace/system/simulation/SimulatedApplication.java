@@ -1,0 +1,208 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.router.topology.SimulatedRouter;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Simulates the application and its operators: performs their actions on the database and records the expected outcome
+ * of each row.
+ */
+final class SimulatedApplication {
+
+    private static final Duration FOREVER = Duration.ofDays(36_500);
+
+    private static final String INSERT =
+            "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, run_at, payload) VALUES (?, ?, ?, ?::timestamptz, ?::json)";
+
+    private final SimulatedPipeline world;
+    private final Map<String, ModelRow> rows = new LinkedHashMap<>();
+    private final Map<UUID, ModelRow> byId = new HashMap<>();
+    private final Set<String> paused = new HashSet<>();
+    private boolean areEventsPaused;
+
+    SimulatedApplication(SimulatedPipeline world) {
+        this.world = world;
+    }
+
+    void insert(String name, String key, Duration delay, String script) throws SQLException {
+        insert(name, key, delay, script, "{}");
+    }
+
+    void insertLarge(String name, String key, Duration delay) throws SQLException {
+        insert(name, key, delay, "", SimulatedRawRecords.LARGE_PLACEHOLDER);
+    }
+
+    private void insert(String name, String key, Duration delay, String script, String payload) throws SQLException {
+        ModelRow row = add(name, ModelRow.idOf(name), key, script);
+        row.reordered = !delay.isZero();
+        world.database().queryAndCommit(world.now(), INSERT, row.id, "run-" + key, key, runAt(delay), payload);
+        world.captureWal();
+    }
+
+    void publish(String name, String key, String topic, String script) throws SQLException {
+        UUID id = ModelRow.idOf(name);
+        ModelRow row = add(name, id, key, "");
+        if (topic.equals(SimulatedChannel.SUBSCRIBED_TOPIC)) {
+            ModelRow handler = new ModelRow(name + "-handled", id, key, script);
+            handler.topic = SimulatedRouter.SUBSCRIPTION;
+            rows.put(handler.name, handler);
+            row.subscriptionRow = handler;
+        }
+        world.engine().commit(List.of(SimulatedRawRecords.event(row, topic)));
+        row.topic = topic;
+        world.onCommit();
+    }
+
+    ModelRow add(String name, UUID id, String key, String script) {
+        ModelRow row = new ModelRow(name, id, key, script);
+        rows.put(name, row);
+        byId.put(id, row);
+        return row;
+    }
+
+    void reschedule(String name, Duration delay) throws SQLException {
+        change(name, "SELECT tailrace.reschedule_command(?, ?::timestamptz)", runAt(delay));
+    }
+
+    void runNow(String name) throws SQLException {
+        change(name, "SELECT tailrace.run_command_now(?)");
+    }
+
+    void requeue(String name) throws SQLException {
+        if (change(name, "SELECT tailrace.requeue_command(?)")) {
+            Objects.requireNonNull(rows.get(name)).failures = 0;
+        }
+    }
+
+    void skip(String name) throws SQLException {
+        change(name, "SELECT tailrace.skip_command(?)");
+    }
+
+    void cancel(String name) throws SQLException {
+        if (change(name, "SELECT tailrace.cancel_command(?)")) {
+            Objects.requireNonNull(rows.get(name)).cancelled = true;
+        }
+    }
+
+    void replace(String name, String replacement) throws SQLException {
+        ModelRow row = rows.get(name);
+        if (row != null && !row.isEvent()) {
+            String id = world.database()
+                    .queryAndCommit(world.now(), "SELECT new_id FROM tailrace.replace_command(?)", row.id);
+            if (id != null) {
+                row.cancelled = true;
+                add(replacement, UUID.fromString(id), row.key, "").reordered = true;
+            }
+            world.captureWal();
+        }
+    }
+
+    private boolean change(String name, String call, Object... extraArguments) throws SQLException {
+        ModelRow row = rows.get(name);
+        if (row == null || row.isEvent()) {
+            return false;
+        }
+        List<Object> arguments = new ArrayList<>(List.of(row.id));
+        arguments.addAll(List.of(extraArguments));
+        boolean succeeded = "OK".equals(world.database().queryAndCommit(world.now(), call, arguments.toArray()));
+        row.reordered |= succeeded;
+        world.captureWal();
+        return succeeded;
+    }
+
+    void pause(String key) throws SQLException {
+        paused.add("run-" + key);
+        world.database().queryAndCommit(world.now(), "SELECT tailrace.pause_commands(?)", "run-" + key);
+    }
+
+    /** Pauses or resumes all events of the subscription. */
+    void pauseEvents(boolean pauses) throws SQLException {
+        if (pauses == areEventsPaused) {
+            return;
+        }
+        areEventsPaused = pauses;
+        String call = pauses ? "SELECT tailrace.pause_events(?)" : "SELECT tailrace.resume_events(?)";
+        world.database().queryAndCommit(world.now(), call, SimulatedRouter.SUBSCRIPTION);
+        if (!pauses) {
+            dispatchResumed();
+        }
+    }
+
+    /**
+     * Dispatches the rows of resumed names, as executors do every few seconds. Time advances first, because the
+     * function skips events that were just paused.
+     */
+    void dispatchResumed() throws SQLException {
+        world.advanceTime(Duration.ofSeconds(3));
+        world.database()
+                .queryAndCommit(
+                        world.now(),
+                        "SELECT tailrace.wake_held(1000), tailrace.wake_held(?, 1000)",
+                        SimulatedRouter.SUBSCRIPTION);
+        world.captureWal();
+    }
+
+    void resume(String key) throws SQLException {
+        resumeName("run-" + key);
+    }
+
+    void resumeAll() throws SQLException {
+        pauseEvents(false);
+        for (String name : List.copyOf(paused)) {
+            resumeName(name);
+        }
+    }
+
+    private void resumeName(String name) throws SQLException {
+        if (paused.remove(name)) {
+            world.database().queryAndCommit(world.now(), "SELECT tailrace.resume_commands(?)", name);
+            world.database().queryAndCommit(world.now(), "SELECT tailrace.wake_held(1000)");
+            world.captureWal();
+        }
+    }
+
+    boolean isPaused(String name) {
+        return paused.contains(name) || (areEventsPaused && name.startsWith(SimulatedChannel.SUBSCRIBED_TOPIC + "."));
+    }
+
+    /** Whether a dead letter with this name stops its key. */
+    boolean stopsKey(String name) {
+        return name.startsWith("run-h") || name.endsWith(SimulatedRawRecords.STOPS_KEY_SUFFIX);
+    }
+
+    ModelRow row(UUID id) {
+        return Objects.requireNonNull(byId.get(id), () -> "Unknown row " + id);
+    }
+
+    ModelRow row(TopicRecord record) {
+        return row(UUID.fromString(record.headers().text(HeaderName.CE_ID).orElseThrow()));
+    }
+
+    Collection<ModelRow> rows() {
+        return rows.values();
+    }
+
+    /** Removes all other rows from the model, because a failover has lost them. */
+    void keepOnly(Set<ModelRow> surviving) {
+        rows.values().removeIf(row -> !surviving.contains(row));
+    }
+
+    private String runAt(Duration delay) {
+        return delay.compareTo(FOREVER) >= 0
+                ? "infinity"
+                : world.now().plus(delay).toString();
+    }
+}

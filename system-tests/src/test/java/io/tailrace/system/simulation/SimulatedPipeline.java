@@ -1,0 +1,379 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.upkeep.OverdueCommands;
+import io.tailrace.router.topology.SimulatedBroker;
+import io.tailrace.router.topology.SimulatedRouter;
+import io.tailrace.router.topology.SimulatedRouter.RouterCrashedException;
+import io.tailrace.router.topology.SimulatedRouter.RouterOptions;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import io.tailrace.schema.Ownership;
+import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
+import io.tailrace.system.simulation.SimulationStep.Execute.End;
+import io.tailrace.testkit.MutableClock;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Connects the simulated engine, router and executors through in-memory topics and controls the clocks, for one
+ * scenario.
+ */
+final class SimulatedPipeline implements AutoCloseable {
+
+    /**
+     * The simulation's database sessions.
+     *
+     * @param worker used by executors, and by the application between their transactions
+     * @param concurrent used by the application concurrently with an executor's transaction
+     * @param observer reads committed state
+     * @param owner the owner of the tables
+     */
+    record Sessions(
+            SimulatedDatabase worker, SimulatedDatabase concurrent, SimulatedDatabase observer, Ownership owner) {
+
+        void clear() throws SQLException {
+            worker.rollback();
+            concurrent.rollback();
+            observer.clear();
+        }
+    }
+
+    static final int UNLIMITED = Integer.MAX_VALUE;
+
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+    private static final int MAX_MESSAGE_BYTES = 256 << 10;
+
+    private static final int LOWERED_BYTES = 64 << 10;
+
+    private static final int MAX_CONSECUTIVE_CRASHES = 8;
+
+    /** A pipeline that is not idle after this many rounds is considered to be in a loop. */
+    private static final int MAX_ROUNDS = 400;
+
+    /** Fires the router's due timers without advancing the simulated clocks. */
+    private static final Duration TICK = Duration.ofMillis(1);
+
+    private static final Duration OVERDUE = Duration.ofMinutes(15);
+
+    private static final Topics TOPICS = SimulatedRouter.topics();
+
+    /** The unread records of a router input topic, and the offset of the first one. */
+    private static final class Input {
+        private final Deque<TopicRecord> records = new ArrayDeque<>();
+        private long offset;
+    }
+
+    private final MutableClock clock = MutableClock.at(START);
+    private final MutableClock routerClock = MutableClock.at(START);
+    private final SimulatedBroker broker = new SimulatedBroker(clock::millis);
+    private final Map<String, Input> inputs = new HashMap<>();
+    private final List<String> inputOrder = List.of(
+            TOPICS.rawEvents(),
+            TOPICS.rawCommands(),
+            TOPICS.retry(Topics.EVENTS),
+            TOPICS.retry(Topics.COMMANDS),
+            TOPICS.retry(SimulatedRouter.SUBSCRIPTION));
+    private final Sessions sessions;
+    private final SimulatedRouter router;
+    private final SimulatedPublication publication;
+    private final SimulatedEngine engine;
+    private final List<SimulatedExecutor> executors = List.of(
+            new SimulatedExecutor(this, SimulatedChannel.ofCommands()),
+            new SimulatedExecutor(this, SimulatedChannel.ofEvents()));
+    private final InvariantChecker checker;
+    private final SimulatedApplication application;
+    private final DedupModel dedupModel;
+    private final SimulatedStandby standby;
+    private final SimulatedRoutes routing;
+    private int crashes;
+    private int replays;
+    private int commits;
+
+    /** @param directory the router's state directory */
+    SimulatedPipeline(SimulationScenario scenario, Sessions sessions, Path directory) {
+        this.sessions = sessions;
+        this.router = new SimulatedRouter(
+                routerClock,
+                broker,
+                directory,
+                new RouterOptions(scenario.laneRows(), MAX_MESSAGE_BYTES, scenario.atLeastOnce()));
+        this.publication = new SimulatedPublication(sessions.observer(), sessions.owner());
+        this.engine = new SimulatedEngine(publication::skips);
+        this.routing = new SimulatedRoutes(router);
+        this.checker = new InvariantChecker(scenario.atLeastOnce());
+        this.application = new SimulatedApplication(this);
+        this.dedupModel = new DedupModel(this, sessions.concurrent());
+        this.standby = new SimulatedStandby(this, scenario.count(SimulationStep.Failover.class));
+        inputOrder.forEach(topic -> inputs.put(topic, new Input()));
+    }
+
+    Instant now() {
+        return clock.instant();
+    }
+
+    SimulatedDatabase database() {
+        return sessions.worker();
+    }
+
+    /** Returns the session for reading while the other sessions are in transactions. */
+    SimulatedDatabase observer() {
+        return sessions.observer();
+    }
+
+    SimulatedRouter router() {
+        return router;
+    }
+
+    SimulatedEngine engine() {
+        return engine;
+    }
+
+    InvariantChecker checker() {
+        return checker;
+    }
+
+    SimulatedApplication application() {
+        return application;
+    }
+
+    DedupModel dedupModel() {
+        return dedupModel;
+    }
+
+    ModelRow row(UUID id) {
+        return application.row(id);
+    }
+
+    /** Passes new WAL entries to the engine. Call it after a commit that may have written some. */
+    void captureWal() throws SQLException {
+        Map<Long, List<TopicRecord>> byTransaction = new LinkedHashMap<>();
+        observer()
+                .drainWal()
+                .forEach(entry -> byTransaction
+                        .computeIfAbsent(entry.xid(), xid -> new ArrayList<>())
+                        .add(SimulatedRawRecords.command(entry)));
+        byTransaction.values().forEach(engine::commit);
+        onCommit();
+    }
+
+    void onCommit() throws SQLException {
+        commits++;
+        standby.takeSnapshot();
+    }
+
+    /** Changes whenever the tables may have changed. */
+    int commits() {
+        return commits;
+    }
+
+    void onCompleted(ModelRow row) {
+        checker.done(row);
+        dedupModel.onCommit(row);
+        if (row.isEvent()) {
+            standby.catchUp();
+        }
+    }
+
+    int publish(int rows, int lost) throws SQLException {
+        if (publication.refusesEngine()) {
+            return 0;
+        }
+        List<TopicRecord> batch = engine.publish(rows);
+        batch.forEach(this::write);
+        if (lost > 0) {
+            engine.crash(lost);
+        }
+        return batch.size();
+    }
+
+    /** Feeds the router from its topics in round-robin order and returns the number of records read. */
+    int route(int records) {
+        int read = 0;
+        boolean isEmpty = false;
+        while (!isEmpty && read < records) {
+            isEmpty = true;
+            for (String topic : inputOrder) {
+                Input input = input(topic);
+                if (read < records && !input.records.isEmpty()) {
+                    isEmpty = false;
+                    read++;
+                    if (tryRouter(() -> router.process(input.records.getFirst(), input.offset))) {
+                        input.records.removeFirst();
+                        input.offset++;
+                    }
+                }
+            }
+        }
+        return read;
+    }
+
+    private boolean tryRouter(Supplier<List<TopicRecord>> work) {
+        try {
+            work.get().forEach(this::write);
+            crashes = 0;
+            return true;
+        } catch (RouterCrashedException e) {
+            if (++crashes > MAX_CONSECUTIVE_CRASHES) {
+                throw new GuaranteeViolation(
+                        Guarantee.ROUTER_MAKES_PROGRESS, "the router crashes repeatedly: " + rootCause(e));
+            }
+            return false;
+        }
+    }
+
+    private static Throwable rootCause(Throwable error) {
+        Throwable cause = error.getCause();
+        return cause == null ? error : rootCause(cause);
+    }
+
+    void crashRouterMidWrite(String store) {
+        if (router.options().atLeastOnce()) {
+            inputOrder.stream()
+                    .map(this::input)
+                    .filter(input -> !input.records.isEmpty())
+                    .findFirst()
+                    .ifPresent(input -> router.processAndCrash(input.records.getFirst(), input.offset, store));
+        }
+    }
+
+    void multiplyPartitions(int factor) {
+        executors.get(1).multiplyPartitions(factor);
+    }
+
+    void lowerMessageLimit() {
+        router.restart(new RouterOptions(
+                router.options().laneRows(), LOWERED_BYTES, router.options().atLeastOnce()));
+    }
+
+    int execute(int records, End end) throws SQLException {
+        int done = 0;
+        for (SimulatedExecutor executor : executors) {
+            done += executor.run(records - done, end);
+        }
+        return done;
+    }
+
+    /** An operator replays a dead letter of the router or the subscription, if there is one. */
+    void replay(ModelRow event) {
+        TopicRecord deadLetter = checker.removeDeadLetter(event);
+        if (deadLetter != null) {
+            broker.allow(event.id.toString());
+            event.reordered = true;
+            event.failures = 0;
+            Headers headers = deadLetter.headers().toBuilder()
+                    .put(HeaderName.KIND, RecordKind.REPLAY.text())
+                    .put(HeaderName.ATTEMPT, 0)
+                    .remove(HeaderName.NOT_BEFORE)
+                    .remove(HeaderName.WAIT)
+                    .remove(HeaderName.ERROR_STACK)
+                    .put(HeaderName.REPLAY_ID, "replay-" + ++replays)
+                    .put(HeaderName.REPLAY_COUNT, 1)
+                    .build();
+            write(new TopicRecord(TOPICS.retry(event.channel()), Bytes.utf8(event.key), deadLetter.value(), headers));
+        }
+    }
+
+    /** Writes an executor's reply to the retry topic. */
+    void reply(TopicRecord reply) {
+        write(reply);
+    }
+
+    private void write(TopicRecord record) {
+        if (inputs.containsKey(record.topic())) {
+            input(record.topic()).records.addLast(record);
+        } else if (record.topic().endsWith(".dlq")) {
+            checker.recordDeadLetter(record);
+        } else {
+            if (record.isDelivery()) {
+                routing.checkDelivery(application.row(record), record.topic());
+                checker.recordDelivery(application.row(record));
+            }
+            executors.stream().filter(each -> each.reads(record.topic())).forEach(each -> each.send(record));
+        }
+    }
+
+    private Input input(String topic) {
+        return Objects.requireNonNull(inputs.get(topic));
+    }
+
+    /** Advances the clocks and fires the router's due timers once. */
+    void advanceTime(Duration time) {
+        clock.advance(time);
+        routerClock.advance(time);
+        tryRouter(() -> router.tick(time));
+    }
+
+    void setRouterClockSkew(Duration ahead) {
+        routerClock.set(now().plus(ahead));
+    }
+
+    /** Runs all parts until they are idle, without advancing time. */
+    void runUntilIdle() throws SQLException {
+        int idleRounds = 0;
+        for (int round = 0; idleRounds < 2; round++) {
+            if (round == MAX_ROUNDS) {
+                throw new GuaranteeViolation(
+                        Guarantee.ROUTER_MAKES_PROGRESS, "the parts exchange the same rows in an endless loop");
+            }
+            dedupModel.retry();
+            int moved = publish(UNLIMITED, 0) + route(UNLIMITED) + execute(UNLIMITED, End.WELL);
+            tryRouter(() -> router.tick(TICK));
+            idleRounds = moved == 0 ? idleRounds + 1 : 0;
+        }
+    }
+
+    /** Dispatches overdue commands that no executor has, provided that engine and router have caught up. */
+    void runUpkeep() throws SQLException {
+        if (engine.isCaughtUp() && inputs.values().stream().allMatch(input -> input.records.isEmpty())) {
+            new OverdueCommands(TableNames.DEFAULT)
+                    .redispatch(
+                            database().connectionAt(now()),
+                            OVERDUE,
+                            executors.get(0).inFlight(),
+                            pause -> true);
+            database().connectionAt(now()).commit();
+            captureWal();
+        }
+    }
+
+    SimulatedBroker broker() {
+        return broker;
+    }
+
+    SimulatedPublication publication() {
+        return publication;
+    }
+
+    SimulatedRoutes routing() {
+        return routing;
+    }
+
+    SimulatedStandby standby() {
+        return standby;
+    }
+
+    @Override
+    public void close() throws SQLException {
+        router.close();
+        sessions.clear();
+        publication.undo();
+    }
+}

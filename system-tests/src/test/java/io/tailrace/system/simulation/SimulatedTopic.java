@@ -1,0 +1,79 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.consumer.PartitionBarriers;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * An in-memory partitioned topic that simulated executors read. The real {@link PartitionBarriers} decide when an added
+ * partition may be read.
+ */
+final class SimulatedTopic {
+
+    private static final int MAX_PARTITIONS = 12;
+
+    private final String topic;
+    private final List<List<DueRecord>> unfinished = new ArrayList<>(List.of(new ArrayList<>()));
+    private final long[] endOffsets = new long[MAX_PARTITIONS];
+    private final PartitionBarriers barriers = new PartitionBarriers(lower ->
+            lower.stream().collect(Collectors.toMap(each -> each, each -> endOffsets[each.partition()])));
+
+    SimulatedTopic(String topic) {
+        this.topic = topic;
+    }
+
+    void multiplyPartitions(int factor) {
+        int count = unfinished.size() * factor;
+        while (count <= MAX_PARTITIONS && unfinished.size() < count) {
+            unfinished.add(new ArrayList<>());
+        }
+    }
+
+    void append(TopicRecord record, SimulatedChannel channel) {
+        int partition = Utils.toPositive(
+                        Utils.murmur2(Objects.requireNonNull(record.key()).array()))
+                % unfinished.size();
+        unfinished.get(partition).add(channel.decode(record, partition, endOffsets[partition]++));
+    }
+
+    Stream<DueRecord> unfinished() {
+        return unfinished.stream().flatMap(List::stream);
+    }
+
+    /** The unfinished records of each readable partition. The highest comes first, which is the worst order for a moved key. */
+    List<List<DueRecord>> readable() {
+        List<List<DueRecord>> readable = new ArrayList<>();
+        for (int number = unfinished.size() - 1; number >= 0; number--) {
+            if (committed(number) > 0
+                    || barriers.isOpen(new TopicPartition(topic, number), endOffsets[number], this::committed)) {
+                readable.add(unfinished.get(number));
+            }
+        }
+        return readable;
+    }
+
+    /** Simulates an executor crash: the successor knows only the committed offsets. */
+    void reassign() {
+        barriers.clear();
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
+        return partitions.stream()
+                .collect(Collectors.toMap(each -> each, each -> new OffsetAndMetadata(committed(each.partition()))));
+    }
+
+    private long committed(int partition) {
+        List<DueRecord> records = unfinished.get(partition);
+        return records.isEmpty() ? endOffsets[partition] : records.get(0).offset();
+    }
+}

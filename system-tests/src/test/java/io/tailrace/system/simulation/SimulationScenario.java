@@ -1,0 +1,107 @@
+package io.tailrace.system.simulation;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A sequence of simulation steps and the router settings to run them with.
+ *
+ * <p>The text form has one step per line: the record's name and its values, as in {@code Command c1 k1 PT0S F}. An
+ * empty string is written as {@code -}.
+ *
+ * @param laneRows maximum number of rows in a lane
+ * @param atLeastOnce {@code router.guarantee}
+ */
+record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep> steps) {
+
+    private static final String EMPTY = "-";
+
+    SimulationScenario {
+        steps = List.copyOf(steps);
+    }
+
+    SimulationScenario withSteps(List<SimulationStep> newSteps) {
+        return new SimulationScenario(laneRows, atLeastOnce, newSteps);
+    }
+
+    long count(Class<? extends SimulationStep> kind) {
+        return steps.stream().filter(kind::isInstance).count();
+    }
+
+    /** Parses the output of {@link #toString()}. */
+    static SimulationScenario parse(String text) {
+        List<String> lines =
+                text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
+        String[] setup = lines.get(0).split(" ", -1);
+        return new SimulationScenario(
+                Integer.parseInt(setup[1]),
+                setup[2].equals("at-least-once"),
+                lines.stream().skip(1).map(SimulationScenario::parseStep).toList());
+    }
+
+    private static SimulationStep parseStep(String line) {
+        String[] tokens = line.split(" +", -1);
+        Class<?> type = Arrays.stream(SimulationStep.class.getPermittedSubclasses())
+                .filter(each -> each.getSimpleName().equals(tokens[0]))
+                .findAny()
+                .orElseThrow(() -> new IllegalArgumentException("Unknown step " + tokens[0]));
+        RecordComponent[] components = type.getRecordComponents();
+        Object[] values = new Object[components.length];
+        for (int i = 0; i < components.length; i++) {
+            values[i] = parseValue(components[i].getType(), tokens[i + 1]);
+        }
+        try {
+            Constructor<?> constructor = type.getDeclaredConstructor(
+                    Arrays.stream(components).map(RecordComponent::getType).toArray(Class[]::new));
+            return (SimulationStep) constructor.newInstance(values);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException(line, e);
+        }
+    }
+
+    private static Object parseValue(Class<?> type, String token) {
+        if (type == int.class) {
+            return Integer.parseInt(token);
+        }
+        if (type == Duration.class) {
+            return Duration.parse(token);
+        }
+        if (type.isEnum()) {
+            return Arrays.stream(type.getEnumConstants())
+                    .filter(each -> each.toString().equals(token))
+                    .findAny()
+                    .orElseThrow();
+        }
+        return token.equals(EMPTY) ? "" : token;
+    }
+
+    @Override
+    public String toString() {
+        String setup = "lanes %d %s".formatted(laneRows, atLeastOnce ? "at-least-once" : "exactly-once");
+        return Stream.concat(Stream.of(setup), steps.stream().map(SimulationScenario::format))
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static String format(SimulationStep step) {
+        return Stream.concat(
+                        Stream.of(step.getClass().getSimpleName()),
+                        Arrays.stream(step.getClass().getRecordComponents()).map(component -> format(step, component)))
+                .collect(Collectors.joining(" "));
+    }
+
+    private static String format(SimulationStep step, RecordComponent component) {
+        try {
+            String value = component.getAccessor().invoke(step).toString();
+            return value.isEmpty() ? EMPTY : value;
+        } catch (IllegalAccessException | InvocationTargetException e) {
+            throw new IllegalStateException(String.format(Locale.ROOT, "%s of %s", component, step), e);
+        }
+    }
+}
