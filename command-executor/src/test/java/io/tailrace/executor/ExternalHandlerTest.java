@@ -23,6 +23,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -138,23 +139,10 @@ class ExternalHandlerTest {
                                     ? Result.unavailable("mail", Duration.ZERO)
                                     : Result.success()),
                     external("rejects", command -> Result.rejected("no such address")),
-                    new ExternalHandler() {
-                        @Override
-                        public Set<String> names() {
-                            return Set.of("hangs");
-                        }
-
-                        @Override
-                        public java.util.Optional<Duration> timeout() {
-                            return java.util.Optional.of(Duration.ofMillis(200));
-                        }
-
-                        @Override
-                        public Result call(ExternalContext command) throws Exception {
-                            new CountDownLatch(1).await();
-                            return Result.success();
-                        }
-                    });
+                    external("hangs", Optional.of(Duration.ofMillis(200)), command -> {
+                        new CountDownLatch(1).await();
+                        return Result.success();
+                    }));
             UUID fails = shop.sendDue("fails", "a");
             UUID snoozes = shop.sendDue("snoozes", "b");
             UUID rejects = shop.sendDue("rejects", "c");
@@ -187,24 +175,15 @@ class ExternalHandlerTest {
                 awaitUninterruptibly(unblock);
                 return Result.success();
             });
-            CommandExecutor executor = shop.executor(shop.config, meters, inTransaction, new ExternalHandler() {
-                @Override
-                public Set<String> names() {
-                    return Set.of("deaf");
-                }
-
-                @Override
-                public java.util.Optional<Duration> timeout() {
-                    return java.util.Optional.of(Duration.ofMillis(200));
-                }
-
-                @Override
-                public Result call(ExternalContext command) {
-                    // Like a blocking socket read.
-                    awaitUninterruptibly(unblock);
-                    return Result.success();
-                }
-            });
+            CommandExecutor executor = shop.executor(
+                    shop.config,
+                    meters,
+                    inTransaction,
+                    external("deaf", Optional.of(Duration.ofMillis(200)), command -> {
+                        // Like a blocking socket read.
+                        awaitUninterruptibly(unblock);
+                        return Result.success();
+                    }));
             UUID id = shop.sendDue("deaf", null);
             UUID stubborn = shop.sendDue("stubborn", null);
             shop.awaitUntil(() -> stuckHandlers(meters) == 2);
@@ -382,7 +361,16 @@ class ExternalHandlerTest {
     }
 
     private static ExternalHandler external(String name, Body body) {
+        return external(name, Optional.empty(), body);
+    }
+
+    private static ExternalHandler external(String name, Optional<Duration> timeout, Body body) {
         return new ExternalHandler() {
+            @Override
+            public Optional<Duration> timeout() {
+                return timeout;
+            }
+
             @Override
             public Set<String> names() {
                 return Set.of(name);

@@ -4,7 +4,6 @@ import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 import java.util.Optional;
@@ -31,11 +30,6 @@ import org.jspecify.annotations.Nullable;
  * rolls back both. Draining a lane costs two reads per row. For use by one stream thread.
  */
 public final class LaneScheduler {
-
-    /** Backoff of a head that an executor reports as blocked. Doubles each time. */
-    static final long MIN_BACKOFF_MILLIS = 100;
-
-    static final long MAX_BACKOFF_MILLIS = 30_000;
 
     private final LaneStore store;
     private final LaneLimits limits;
@@ -251,20 +245,22 @@ public final class LaneScheduler {
         switch (transition) {
             case IGNORE, DISPATCH, REDISPATCH -> {}
             case REMOVE -> remove(change, requireRow(change, stored), kind == Kind.DONE);
-            case ENQUEUE -> enqueue(change, stored, waitingRow(event, change.now()), keepsWindowOpen(kind, stored));
-            case STOP -> enqueue(change, stored, stoppedRow(event), false);
-            case BACK_OFF -> enqueue(change, stored, backedOffRow(change, requireRow(change, stored), event), false);
+            case ENQUEUE ->
+                enqueue(change, stored, LaneRows.waiting(event, change.now()), keepsWindowOpen(kind, stored));
+            case STOP -> enqueue(change, stored, LaneRows.stopped(event), false);
+            case BACK_OFF ->
+                enqueue(change, stored, LaneRows.backedOff(change, requireRow(change, stored), event), false);
             case DEFER, RESCHEDULE ->
                 enqueue(
                         change,
                         stored,
-                        rescheduledRow(transition, requireRow(change, stored), event, change.now()),
+                        LaneRows.rescheduled(transition, requireRow(change, stored), event, change.now()),
                         false);
             case EXPEDITE, REJECT ->
                 enqueue(
                         change,
                         stored,
-                        rescheduledRow(transition, requireRow(change, stored), event, change.now()),
+                        LaneRows.rescheduled(transition, requireRow(change, stored), event, change.now()),
                         true);
         }
     }
@@ -305,49 +301,6 @@ public final class LaneScheduler {
         if (awaitsRetry(head, change.now())) {
             apply(change, head, head.event(Kind.OVERFLOWED));
         }
-    }
-
-    private static LaneRow stoppedRow(LaneEvent event) {
-        return new LaneRow(event.place(), RowStatus.stopped(event.revision(), event.attempts()), event.record());
-    }
-
-    private static LaneRow waitingRow(LaneEvent event, long now) {
-        long notBefore = event.kind() == Kind.BLOCKED ? now : event.notBefore();
-        boolean isReplay = event.kind() == Kind.REPLAYED || event.kind() == Kind.REPLAYED_UNFENCED;
-        int attempts = isReplay ? 0 : event.attempts();
-        boolean hasFailed = event.kind() == Kind.FAILED;
-        RowStatus status = new RowStatus(
-                RowState.WAITING, event.revision(), notBefore, attempts, event.waits(), null, now, hasFailed);
-        return new LaneRow(event.place(), status, event.record());
-    }
-
-    /**
-     * Returns a blocked row to waiting. A head backs off exponentially, because its blocker has not reached the lane
-     * yet.
-     */
-    private static LaneRow backedOffRow(LaneChange change, LaneRow row, LaneEvent event) {
-        boolean isHead = row.place().equals(change.requireLane().head());
-        int waits = isHead ? row.status().waits() + 1 : 0;
-        long wait = isHead ? Math.min(MAX_BACKOFF_MILLIS, MIN_BACKOFF_MILLIS << Math.min(waits - 1, 20)) : 0;
-        long now = change.now();
-        RowStatus status = new RowStatus(
-                RowState.WAITING, event.revision(), now + wait, event.attempts(), waits, null, now, false);
-        return new LaneRow(row.place(), status, event.record());
-    }
-
-    /** Returns the row to waiting, keeping its record. */
-    private static LaneRow rescheduledRow(Transition transition, LaneRow row, LaneEvent event, long now) {
-        RowStatus before = row.status();
-        return row.with(
-                switch (transition) {
-                    case DEFER -> before.waitingUntil(event.notBefore(), now);
-                    case RESCHEDULE -> before.rescheduled(event, now);
-                    case EXPEDITE -> before.waitingUntil(0, now);
-                    case REJECT -> before.markedForRejection(Reason.LANE_OVERFLOW);
-                    default ->
-                        throw new IllegalStateException(
-                                transition + " is not a transition that returns a row to waiting");
-                });
     }
 
     /** Only a row that joins the queue leaves the window open. A row that returns or is replayed closes it. */

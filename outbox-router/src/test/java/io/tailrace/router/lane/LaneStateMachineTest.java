@@ -1,5 +1,16 @@
 package io.tailrace.router.lane;
 
+import static io.tailrace.router.lane.LaneStateMachine.Transition.BACK_OFF;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.DEFER;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.DISPATCH;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.ENQUEUE;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.EXPEDITE;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.IGNORE;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.REDISPATCH;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.REJECT;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.REMOVE;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.RESCHEDULE;
+import static io.tailrace.router.lane.LaneStateMachine.Transition.STOP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.store.LaneKey;
@@ -35,90 +46,25 @@ class LaneStateMachineTest {
 
     static Stream<Arguments> cells() {
         return Stream.of(
-                        cell(Kind.ARRIVED, Transition.ENQUEUE, Transition.IGNORE, Transition.IGNORE, Transition.IGNORE),
-                        cell(
-                                Kind.FAILED,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.POSTPONED,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.PAUSED,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.UNDELIVERABLE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.DONE_BY_PEER,
-                                Transition.IGNORE,
-                                Transition.REMOVE,
-                                Transition.REMOVE,
-                                Transition.REMOVE),
-                        cell(
-                                Kind.BLOCKED,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.BACK_OFF,
-                                Transition.ENQUEUE),
-                        cell(Kind.EARLY, Transition.ENQUEUE, Transition.IGNORE, Transition.DEFER, Transition.IGNORE),
-                        cell(Kind.DONE, Transition.IGNORE, Transition.REMOVE, Transition.REMOVE, Transition.REMOVE),
-                        cell(Kind.DEAD, Transition.IGNORE, Transition.REMOVE, Transition.REMOVE, Transition.REMOVE),
-                        cell(Kind.STOPPED, Transition.STOP, Transition.STOP, Transition.STOP, Transition.STOP),
-                        cell(
-                                Kind.REPLAYED,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.REPLAYED_UNFENCED,
-                                Transition.ENQUEUE,
-                                Transition.IGNORE,
-                                Transition.IGNORE,
-                                Transition.ENQUEUE),
-                        cell(Kind.SKIPPED, Transition.IGNORE, Transition.IGNORE, Transition.IGNORE, Transition.REMOVE),
-                        cell(
-                                Kind.RESCHEDULED,
-                                Transition.ENQUEUE,
-                                Transition.RESCHEDULE,
-                                Transition.RESCHEDULE,
-                                Transition.IGNORE),
-                        cell(
-                                Kind.OVERDUE,
-                                Transition.ENQUEUE,
-                                Transition.IGNORE,
-                                Transition.IGNORE,
-                                Transition.ENQUEUE),
-                        cell(
-                                Kind.EXPEDITED,
-                                Transition.IGNORE,
-                                Transition.EXPEDITE,
-                                Transition.IGNORE,
-                                Transition.IGNORE),
-                        cell(
-                                Kind.OVERFLOWED,
-                                Transition.IGNORE,
-                                Transition.REJECT,
-                                Transition.IGNORE,
-                                Transition.IGNORE),
-                        cell(
-                                Kind.DUE,
-                                Transition.IGNORE,
-                                Transition.DISPATCH,
-                                Transition.REDISPATCH,
-                                Transition.IGNORE))
+                        cell(Kind.ARRIVED, ENQUEUE, IGNORE, IGNORE, IGNORE),
+                        cell(Kind.FAILED, ENQUEUE, ENQUEUE, ENQUEUE, ENQUEUE),
+                        cell(Kind.POSTPONED, ENQUEUE, ENQUEUE, ENQUEUE, ENQUEUE),
+                        cell(Kind.PAUSED, ENQUEUE, ENQUEUE, ENQUEUE, ENQUEUE),
+                        cell(Kind.UNDELIVERABLE, ENQUEUE, ENQUEUE, ENQUEUE, ENQUEUE),
+                        cell(Kind.DONE_BY_PEER, IGNORE, REMOVE, REMOVE, REMOVE),
+                        cell(Kind.BLOCKED, ENQUEUE, ENQUEUE, BACK_OFF, ENQUEUE),
+                        cell(Kind.EARLY, ENQUEUE, IGNORE, DEFER, IGNORE),
+                        cell(Kind.DONE, IGNORE, REMOVE, REMOVE, REMOVE),
+                        cell(Kind.DEAD, IGNORE, REMOVE, REMOVE, REMOVE),
+                        cell(Kind.STOPPED, STOP, STOP, STOP, STOP),
+                        cell(Kind.REPLAYED, ENQUEUE, ENQUEUE, ENQUEUE, ENQUEUE),
+                        cell(Kind.REPLAYED_UNFENCED, ENQUEUE, IGNORE, IGNORE, ENQUEUE),
+                        cell(Kind.SKIPPED, IGNORE, IGNORE, IGNORE, REMOVE),
+                        cell(Kind.RESCHEDULED, ENQUEUE, RESCHEDULE, RESCHEDULE, IGNORE),
+                        cell(Kind.OVERDUE, ENQUEUE, IGNORE, IGNORE, ENQUEUE),
+                        cell(Kind.EXPEDITED, IGNORE, EXPEDITE, IGNORE, IGNORE),
+                        cell(Kind.OVERFLOWED, IGNORE, REJECT, IGNORE, IGNORE),
+                        cell(Kind.DUE, IGNORE, DISPATCH, REDISPATCH, IGNORE))
                 .flatMap(cells -> cells);
     }
 
@@ -133,7 +79,7 @@ class LaneStateMachineTest {
         int revision = kind == Kind.EARLY ? 5 : 6;
         LaneEvent event = new LaneEvent(kind, PLACE, revision, LATER, 2, 0, RECORD);
         assertThat(apply(event, NOW))
-                .isEqualTo(expected == Transition.IGNORE ? LaneEventResult.UNCHANGED : LaneEventResult.CHANGED);
+                .isEqualTo(expected == IGNORE ? LaneEventResult.UNCHANGED : LaneEventResult.CHANGED);
 
         LaneRow row = stores.get(LANE, PLACE);
         switch (expected) {
@@ -144,7 +90,7 @@ class LaneStateMachineTest {
                 assertThat(status(row).revision()).isEqualTo(revision);
             }
             case BACK_OFF -> {
-                assertThat(status(row).notBefore()).isEqualTo(NOW + LaneScheduler.MIN_BACKOFF_MILLIS);
+                assertThat(status(row).notBefore()).isEqualTo(NOW + LaneRows.MIN_BACKOFF_MILLIS);
                 assertThat(status(row).revision()).isEqualTo(revision);
             }
             case DEFER -> {
@@ -187,12 +133,12 @@ class LaneStateMachineTest {
     void blockedHeadBacksOffExponentially() {
         put(RowState.DISPATCHED);
         long now = NOW;
-        long wait = LaneScheduler.MIN_BACKOFF_MILLIS;
+        long wait = LaneRows.MIN_BACKOFF_MILLIS;
         for (int revision = 6; revision < 20; revision++) {
             apply(LaneEvent.of(Kind.BLOCKED, PLACE, revision, RECORD), now);
             assertThat(status(stores.get(LANE, PLACE)).notBefore()).isEqualTo(now + wait);
             now += wait;
-            wait = Math.min(wait * 2, LaneScheduler.MAX_BACKOFF_MILLIS);
+            wait = Math.min(wait * 2, LaneRows.MAX_BACKOFF_MILLIS);
             fireTimer(now);
         }
         assertThat(dispatched).hasSize(15);
@@ -240,15 +186,13 @@ class LaneStateMachineTest {
         LaneScheduler small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
         put(RowState.WAITING);
         Place next = new Place(1, 11);
-        InMemoryLaneStores.apply(
-                small, LANE, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD), NOW, this::dispatch, budget());
+        apply(small, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD));
         assertThat(dispatched).hasSize(1);
         assertThat(dispatched.get(0).place()).isEqualTo(PLACE);
         assertThat(dispatched.get(0).status().rejectReason()).isEqualTo(Reason.LANE_OVERFLOW);
 
         // The head is now in flight, so it is not rejected again.
-        InMemoryLaneStores.apply(
-                small, LANE, LaneEvent.of(Kind.ARRIVED, new Place(1, 12), 0, RECORD), NOW, this::dispatch, budget());
+        apply(small, LaneEvent.of(Kind.ARRIVED, new Place(1, 12), 0, RECORD));
         assertThat(dispatched).hasSize(1);
     }
 
@@ -306,8 +250,7 @@ class LaneStateMachineTest {
         put(RowState.WAITING);
         LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
         assertThat(small.mustReject(LANE, second, true, NOW)).isFalse();
-        InMemoryLaneStores.apply(
-                small, LANE, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD), NOW, this::dispatch, budget());
+        apply(small, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD));
 
         LaneRow third = LaneRow.fresh(new Place(1, 12), RECORD);
         assertThat(small.mustReject(LANE, third, true, NOW)).isTrue();
@@ -317,8 +260,7 @@ class LaneStateMachineTest {
         assertThat(small.mustReject(LANE, second, true, NOW))
                 .as("the row is already on the lane")
                 .isFalse();
-        InMemoryLaneStores.apply(
-                small, LANE, LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD), NOW, this::dispatch, budget());
+        apply(small, LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD));
         assertThat(small.mustReject(LANE, third, false, NOW))
                 .as("a stopped head cannot be evicted")
                 .isTrue();
@@ -349,10 +291,10 @@ class LaneStateMachineTest {
         put(RowState.DISPATCHED);
         assertThat(apply(LaneEvent.of(Kind.BLOCKED, PLACE, 6, blockedRecord("a", "lost")), NOW))
                 .isEqualTo(LaneEventResult.CHANGED);
-        fireTimer(NOW + LaneScheduler.MIN_BACKOFF_MILLIS);
+        fireTimer(NOW + LaneRows.MIN_BACKOFF_MILLIS);
         assertThat(apply(
                         LaneEvent.of(Kind.BLOCKED, PLACE, 7, blockedRecord("a", "lost")),
-                        NOW + LaneScheduler.MIN_BACKOFF_MILLIS))
+                        NOW + LaneRows.MIN_BACKOFF_MILLIS))
                 .isEqualTo(LaneEventResult.BLOCKED_BY_UNKNOWN_ROW);
     }
 
@@ -370,28 +312,14 @@ class LaneStateMachineTest {
     void drainsLongLaneWithLinearReads() {
         int rows = 10_000;
         LaneScheduler wide = stores.lanes(new LaneLimits(100_000, 1 << 30, 1_000));
-        InMemoryLaneStores.apply(
-                wide,
-                LANE,
-                new LaneEvent(Kind.FAILED, new Place(1, 0), 1, LATER, 1, 0, RECORD),
-                NOW,
-                this::dispatch,
-                budget());
+        apply(wide, new LaneEvent(Kind.FAILED, new Place(1, 0), 1, LATER, 1, 0, RECORD));
         for (int offset = 1; offset < rows; offset++) {
-            InMemoryLaneStores.apply(
-                    wide,
-                    LANE,
-                    LaneEvent.of(Kind.BLOCKED, new Place(1, offset), 1, RECORD),
-                    NOW,
-                    this::dispatch,
-                    budget());
+            apply(wide, LaneEvent.of(Kind.BLOCKED, new Place(1, offset), 1, RECORD));
         }
-        InMemoryLaneStores.apply(
-                wide, LANE, LaneEvent.of(Kind.EXPEDITED, new Place(1, 0), 1, RECORD), NOW, this::dispatch, budget());
+        apply(wide, LaneEvent.of(Kind.EXPEDITED, new Place(1, 0), 1, RECORD));
         for (int done = 0; done < dispatched.size(); done++) {
             LaneRow row = dispatched.get(done);
-            InMemoryLaneStores.apply(
-                    wide, LANE, LaneEvent.of(Kind.DONE, row.place(), 1, RECORD), NOW, this::dispatch, budget());
+            apply(wide, LaneEvent.of(Kind.DONE, row.place(), 1, RECORD));
         }
         assertThat(dispatched).hasSize(rows);
         assertThat(stores.isEmpty()).isTrue();
@@ -432,6 +360,10 @@ class LaneStateMachineTest {
 
     private LaneEventResult apply(LaneEvent event, long now) {
         return InMemoryLaneStores.apply(lanes, LANE, event, now, this::dispatch, budget());
+    }
+
+    private void apply(LaneScheduler scheduler, LaneEvent event) {
+        InMemoryLaneStores.apply(scheduler, LANE, event, NOW, this::dispatch, budget());
     }
 
     private void fireTimer(long now) {

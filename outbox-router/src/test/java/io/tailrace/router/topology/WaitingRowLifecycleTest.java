@@ -15,6 +15,7 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.SEQ;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
+import static io.tailrace.router.topology.RouterTestDriver.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.HeaderName;
@@ -22,6 +23,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
+import io.tailrace.router.topology.RouterTestDriver.InstanceSettings;
+import io.tailrace.router.topology.RouterTestDriver.OutputRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -43,19 +46,19 @@ class WaitingRowLifecycleTest {
     @Test
     void changingScheduledCommandLeavesNoStaleEntries() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            for (Instant runAt : List.of(NEVER, RouterTestDriver.START.plus(Duration.ofDays(30)))) {
+            for (Instant runAt : List.of(NEVER, START.plus(Duration.ofDays(30)))) {
                 driver.sendCommand("now", "ship-order", "k", runAt);
-                driver.sendControl("run-now", "now", "k", 0, null, RouterTestDriver.START);
+                driver.sendControl("run-now", "now", "k", 0, null, START);
                 driver.sendCommand("cancelled", "ship-order", "k", runAt);
                 driver.sendControl("cancel", "cancelled", "k", 0, null, runAt);
                 assertThat(driver.readIds(COMMANDS)).containsExactly("now");
                 assertThat(driver.storeSize("due")).as("%s", runAt).isZero();
             }
-            driver.sendCommand("moved", "ship-order", "k", RouterTestDriver.START.plus(Duration.ofDays(30)));
+            driver.sendCommand("moved", "ship-order", "k", START.plus(Duration.ofDays(30)));
             driver.sendControl("reschedule", "moved", "k", 0, null, NEVER);
             assertThat(driver.storeSize("due")).as("postponed indefinitely").isZero();
-            driver.sendControl("reschedule", "moved", "k", 0, null, RouterTestDriver.START.plusSeconds(60));
-            driver.sendControl("reschedule", "moved", "k", 0, null, RouterTestDriver.START.plusSeconds(90));
+            driver.sendControl("reschedule", "moved", "k", 0, null, START.plusSeconds(60));
+            driver.sendControl("reschedule", "moved", "k", 0, null, START.plusSeconds(90));
             assertThat(driver.storeSize("due")).isEqualTo(1);
             driver.advance(Duration.ofSeconds(89));
             assertThat(driver.readIds(COMMANDS)).isEmpty();
@@ -72,7 +75,7 @@ class WaitingRowLifecycleTest {
     @Test
     void earlyReplyNeverDelaysScheduledCommand() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            driver.sendControl("reschedule", "a", "k", 0, null, RouterTestDriver.START.plusSeconds(60));
+            driver.sendControl("reschedule", "a", "k", 0, null, START.plusSeconds(60));
             replyEarly(driver, "a", Duration.ofDays(30));
             driver.advance(Duration.ofSeconds(60));
             assertThat(driver.readIds(COMMANDS)).containsExactly("a");
@@ -87,8 +90,7 @@ class WaitingRowLifecycleTest {
     @Test
     void oversizedReplayIsDispatchedWithoutPayload() {
         try (RouterTestDriver driver = new RouterTestDriver(
-                new PreloadedStores(),
-                new RouterTestDriver.InstanceSettings(List.of(RouterTestDriver.SUBSCRIPTION), 2_000, true))) {
+                new PreloadedStores(), new InstanceSettings(List.of(RouterTestDriver.SUBSCRIPTION), 2_000, true))) {
             Headers replay = RouterTestDriver.rawHeaders("a", "sales.subscribed", "k", RecordKind.REPLAY)
                     .with(SEQ, "1:1")
                     .with(TURN, "1");
@@ -111,9 +113,9 @@ class WaitingRowLifecycleTest {
                 }
                 assertThat(driver.read(REDELIVERY)).isEmpty();
 
-                driver.sendControl("run-now", "held", "k", 2, "1:1", RouterTestDriver.START);
+                driver.sendControl("run-now", "held", "k", 2, "1:1", START);
                 driver.reply(RecordKind.FAILED, "held", "k", 3, "1:1", Map.of(WAIT, "1000", ATTEMPT, "1"));
-                List<RouterTestDriver.OutputRecord> out = driver.read(REDELIVERY);
+                List<OutputRecord> out = driver.read(REDELIVERY);
                 assertThat(out).extracting(each -> each.text(KIND)).containsExactly("redelivery", "bury");
             }
         }
@@ -172,8 +174,7 @@ class WaitingRowLifecycleTest {
             ahead.reply(RecordKind.FAILED, "b", "k", 1, "1:1", Map.of(WAIT, "10000", ATTEMPT, "1"));
             stores = ahead.copyStores();
         }
-        try (RouterTestDriver driver = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+        try (RouterTestDriver driver = restart(stores)) {
             driver.advance(Duration.ofSeconds(10));
             assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
         }
@@ -185,16 +186,15 @@ class WaitingRowLifecycleTest {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             driver.reply(RecordKind.FAILED, "reminder", "k", 1, "1:1", Map.of(WAIT, "10000", ATTEMPT, "1"));
             driver.reply(RecordKind.BEHIND, "payment", "k", 1, "1:2", Map.of(BEHIND, "reminder"));
-            driver.sendControl("reschedule", "reminder", "k", 2, "1:1", RouterTestDriver.START);
-            driver.sendControl(
-                    "reschedule", "reminder", "k", 3, null, RouterTestDriver.START.plus(Duration.ofDays(30)));
+            driver.sendControl("reschedule", "reminder", "k", 2, "1:1", START);
+            driver.sendControl("reschedule", "reminder", "k", 3, null, START.plus(Duration.ofDays(30)));
             assertThat(driver.readIds(REDELIVERY)).containsExactly("reminder");
             driver.reply(RecordKind.DONE, "reminder", "k", 2, "1:1", Map.of());
             assertThat(driver.readIds(REDELIVERY)).containsExactly("payment");
             driver.reply(RecordKind.DONE, "payment", "k", 1, "1:2", Map.of());
             driver.advance(Duration.ofDays(30));
-            List<RouterTestDriver.OutputRecord> due = driver.read(COMMANDS);
-            assertThat(due).extracting(RouterTestDriver.OutputRecord::id).containsExactly("reminder");
+            List<OutputRecord> due = driver.read(COMMANDS);
+            assertThat(due).extracting(OutputRecord::id).containsExactly("reminder");
             assertThat(due.get(0).text(TURN)).isEqualTo("3");
             assertStoresEmpty(driver);
         }
@@ -218,9 +218,7 @@ class WaitingRowLifecycleTest {
         PreloadedStores stores;
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             Headers command = RouterTestDriver.rawHeaders("due", "ship-order", "k", RecordKind.COMMAND)
-                    .with(
-                            NOT_BEFORE,
-                            Long.toString(RouterTestDriver.START.plusSeconds(10).toEpochMilli()));
+                    .with(NOT_BEFORE, Long.toString(START.plusSeconds(10).toEpochMilli()));
             driver.pipe(driver.topics.rawCommands(), command, "k", large);
             Headers failed = RouterTestDriver.rawHeaders("failed", "ship-order", "k", RecordKind.FAILED)
                     .with(SEQ, "1:0")
@@ -243,22 +241,19 @@ class WaitingRowLifecycleTest {
                     "small");
             stores = driver.copyStores();
         }
-        try (RouterTestDriver driver =
-                new RouterTestDriver(stores, new RouterTestDriver.InstanceSettings(List.of(), 300_000, true))) {
+        try (RouterTestDriver driver = new RouterTestDriver(stores, new InstanceSettings(List.of(), 300_000, true))) {
             driver.advance(Duration.ofMinutes(1));
             // An overdue command first waits for a backlog.
             driver.advance(Duration.ofSeconds(2));
-            RouterTestDriver.OutputRecord due = driver.read(COMMANDS).get(0);
+            OutputRecord due = driver.read(COMMANDS).get(0);
             assertThat(due.value()).isNull();
             assertThat(due.text(PAYLOAD)).isEqualTo("omitted");
-            RouterTestDriver.OutputRecord failed = driver.read(REDELIVERY).get(0);
+            OutputRecord failed = driver.read(REDELIVERY).get(0);
             assertThat(failed.value()).isNull();
             assertThat(failed.text(REASON)).as("the original failure reason").isEqualTo("rejected");
             assertThat(driver.readIds(SALES)).containsExactly("alone");
-            List<RouterTestDriver.OutputRecord> deadLetters = driver.read("shop.events.dlq");
-            assertThat(deadLetters)
-                    .extracting(RouterTestDriver.OutputRecord::id)
-                    .containsExactly("event");
+            List<OutputRecord> deadLetters = driver.read("shop.events.dlq");
+            assertThat(deadLetters).extracting(OutputRecord::id).containsExactly("event");
             assertThat(deadLetters.get(0).text(REASON)).isEqualTo("too-large");
         }
     }
@@ -267,16 +262,10 @@ class WaitingRowLifecycleTest {
     void rowsOfRemovedSubscriptionBackOffAndResumeWhenItReturns() {
         PreloadedStores stores;
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            Headers failed = RouterTestDriver.rawHeaders("a", "sales.subscribed", "k", RecordKind.FAILED)
-                    .with(SEQ, "1:1")
-                    .with(TURN, "1")
-                    .with(PLACE, "1:1")
-                    .with(WAIT, "10000");
-            driver.pipe(driver.topics.retry(RouterTestDriver.SUBSCRIPTION), failed, "k", "payload");
+            replyForSubscription(driver, RecordKind.FAILED, "k", 1);
             stores = driver.copyStores();
         }
-        try (RouterTestDriver without = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+        try (RouterTestDriver without = restart(stores)) {
             int writes = 0;
             byte[] before = new byte[0];
             for (int minute = 0; minute < 24 * 60; minute++) {
@@ -289,13 +278,10 @@ class WaitingRowLifecycleTest {
             assertThat(writes).as("writes in a day").isLessThan(20);
             stores = without.copyStores();
         }
-        try (RouterTestDriver back = new RouterTestDriver(
-                stores,
-                new RouterTestDriver.InstanceSettings(
-                        List.of(RouterTestDriver.SUBSCRIPTION), RouterTestDriver.MAX_BYTES, true))) {
-            back.clock.set(RouterTestDriver.START.plus(Duration.ofDays(1)));
+        try (RouterTestDriver back = restart(stores, RouterTestDriver.SUBSCRIPTION)) {
+            back.clock.set(START.plus(Duration.ofDays(1)));
             back.advance(Duration.ofSeconds(1));
-            assertThat(back.readIds("shop.billing.redelivery")).containsExactly("a");
+            assertThat(back.readIds("shop.billing.redelivery")).containsExactly("row1");
         }
     }
 
@@ -317,8 +303,7 @@ class WaitingRowLifecycleTest {
             assertThat(driver.storeSize("parked")).as("still configured").isEqualTo(509);
             stores = driver.copyStores();
         }
-        try (RouterTestDriver driver = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+        try (RouterTestDriver driver = restart(stores)) {
             driver.advance(Duration.ofMinutes(1));
             driver.pipe(driver.topics.retry("events"), forget, "forget-0", null);
             assertThat(driver.storeSize("parked")).as("the command").isEqualTo(1);
@@ -352,8 +337,8 @@ class WaitingRowLifecycleTest {
             intact.contents.forEach((store, values) -> values.forEach((key, value) -> stores.put(store, key, value)));
             var values = stores.entriesOf(damagedStore);
             values.remove(values.keySet().iterator().next());
-            try (RouterTestDriver driver = new RouterTestDriver(
-                    stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, false))) {
+            try (RouterTestDriver driver =
+                    new RouterTestDriver(stores, new InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, false))) {
                 driver.advance(Duration.ofSeconds(10));
                 List<String> dispatched = driver.readIds(REDELIVERY);
                 assertThat(dispatched)
@@ -383,6 +368,11 @@ class WaitingRowLifecycleTest {
             }
             assertThat(keyHistoryCount(driver)).isZero();
         }
+    }
+
+    private static RouterTestDriver restart(PreloadedStores stores, String... subscriptions) {
+        return new RouterTestDriver(
+                stores, new InstanceSettings(List.of(subscriptions), RouterTestDriver.MAX_BYTES, true));
     }
 
     private static long keyHistoryCount(RouterTestDriver driver) {
