@@ -1,10 +1,11 @@
 # Prometheus alert rules. List this file under rule_files.
 # Repeat the two rules that name a slot for each of your slots.
+# While processes of release 0.1.0 run, use the names in docs/reference/metrics.md#aliases.
 groups:
   - name: tailrace
     rules:
       - alert: TailraceHandlerIgnoresTimeout
-        expr: max by (source, subscription) (tailrace_executor_outlasting) > 0
+        expr: max by (source, subscription) (tailrace_executor_stuck_handlers) > 0
         for: 5m
         annotations:
           summary: A handler ignores its timeout. Restart the executor and give the handler's calls timeouts.
@@ -32,7 +33,7 @@ groups:
         annotations:
           summary: Rows are overdue. Check the lags and the executor's log.
       - alert: TailraceNoUpkeep
-        expr: max by (source) (tailrace_upkeep_on_duty) < 1
+        expr: max by (source) (tailrace_upkeep_active) < 1
         for: 30m
         annotations:
           summary: No executor process runs the upkeep.
@@ -65,7 +66,7 @@ groups:
         annotations:
           summary: Rows wait for a destination. The router's readiness names it.
       - alert: TailraceRoutingSuspended
-        expr: max(tailrace_router_intake_stopped) > 0
+        expr: max(tailrace_router_suspended) > 0
         for: 1m
         annotations:
           summary: An outage has suspended all routing. The router's readiness names the cause.
@@ -110,7 +111,7 @@ groups:
         annotations:
           summary: The slot is missing, or the database does not respond.
       - alert: TailraceEngineRestarts
-        expr: increase(tailrace_engine_rebuilds_total[15m]) > 5
+        expr: increase(tailrace_engine_restarts_total[15m]) > 5
         annotations:
           summary: The engine restarts repeatedly. Its log names the cause.
       - alert: TailraceNoStandby

@@ -7,12 +7,14 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.MetricNames;
 import io.tailrace.engine.StartupTimer.StartupStep;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.engine.source.SlotStats;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -32,11 +34,11 @@ public final class EngineMetrics {
     private final CaptureProgress progress;
     private final MeterRegistry registry;
     private final Tags tags;
-    private final Counter rows;
-    private final Counter batches;
-    private final Counter restarts;
-    private final Counter skipped;
-    private final Counter omitted;
+    private final List<Counter> rows;
+    private final List<Counter> batches;
+    private final List<Counter> restarts;
+    private final List<Counter> skipped;
+    private final List<Counter> omitted;
     private final DistributionSummary batchSize;
     private final Timer batchDuration;
     private final Timer commitToRaw;
@@ -51,12 +53,12 @@ public final class EngineMetrics {
         this.health = health;
         this.registry = registry;
         this.tags = Tags.of("slot", slot);
-        rows = counter("rows", "Rows and control messages committed to the raw topics");
-        batches = counter("batches", "Batches processed, including those with nothing to write to Kafka");
-        restarts = counter("rebuilds", "Restarts of the stream after a failure");
-        skipped =
-                counter("skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
-        omitted = counter(
+        rows = counters("rows", "Rows and control messages committed to the raw topics");
+        batches = counters("batches", "Batches processed, including those with nothing to write to Kafka");
+        restarts = counters("restarts", "Restarts of the stream after a failure");
+        skipped = counters(
+                "skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
+        omitted = counters(
                 "payloads.omitted",
                 "Rows too large for Kafka, which were sent without their payload and become dead letters");
         batchSize = DistributionSummary.builder(PREFIX + "batch.size")
@@ -147,11 +149,11 @@ public final class EngineMetrics {
     }
 
     void recordBatch(BatchPublisher.BatchStats batch) {
-        batches.increment();
-        skipped.increment(batch.skipped());
-        omitted.increment(batch.omitted());
+        batches.forEach(Counter::increment);
+        skipped.forEach(counter -> counter.increment(batch.skipped()));
+        omitted.forEach(counter -> counter.increment(batch.omitted()));
         if (batch.rows() > 0) {
-            rows.increment(batch.rows());
+            rows.forEach(counter -> counter.increment(batch.rows()));
             batchSize.record(batch.rows());
             batchDuration.record(batch.duration());
             long now = progress.databaseNowMicros();
@@ -166,26 +168,30 @@ public final class EngineMetrics {
     }
 
     void recordRestart() {
-        restarts.increment();
+        restarts.forEach(Counter::increment);
     }
 
     void setLeaseHeld(boolean held) {
         leaseHeld = held;
     }
 
-    private Counter counter(String name, String description) {
-        return Counter.builder(PREFIX + name)
-                .description(description)
-                .tags(tags)
-                .register(registry);
+    private List<Counter> counters(String name, String description) {
+        return MetricNames.withAlias(PREFIX + name).stream()
+                .map(each -> Counter.builder(each)
+                        .description(description)
+                        .tags(tags)
+                        .register(registry))
+                .toList();
     }
 
     private void gauge(String name, @Nullable String unit, String description, ToDoubleFunction<EngineMetrics> value) {
-        Gauge.builder(PREFIX + name, this, value)
-                .description(description)
-                .baseUnit(unit)
-                .tags(tags)
-                .register(registry);
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            Gauge.builder(each, this, value)
+                    .description(description)
+                    .baseUnit(unit)
+                    .tags(tags)
+                    .register(registry);
+        }
     }
 
     private void slotGauge(String name, @Nullable String unit, String description, ToDoubleFunction<SlotStats> value) {

@@ -5,9 +5,11 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -50,13 +52,13 @@ public final class ExecutorMetrics {
 
     private final Counter missing;
     private final Counter unreadable;
-    private final Counter restarts;
+    private final List<Counter> restarts;
 
     /** Caches the meters that every row updates, to avoid registry lookups. */
     private final ConcurrentMap<String, Timer> durations = new ConcurrentHashMap<>();
 
     private final ConcurrentMap<Processed, Counter> processed = new ConcurrentHashMap<>();
-    private final ConcurrentMap<String, Gauge> unavailable = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, List<Gauge>> unavailable = new ConcurrentHashMap<>();
 
     private record Processed(String name, Outcome outcome) {}
 
@@ -124,7 +126,7 @@ public final class ExecutorMetrics {
                 .register(registry);
         this.missing = registry.counter("tailrace.executor.handler.missing", commonTags);
         this.unreadable = registry.counter("tailrace.executor.unreadable", commonTags);
-        this.restarts = registry.counter("tailrace.executor.intake.restarts", commonTags);
+        this.restarts = counters("tailrace.executor.client.restarts", commonTags);
     }
 
     public void registerBusyWorkers(IntSupplier busy) {
@@ -133,7 +135,7 @@ public final class ExecutorMetrics {
 
     public void registerStuckHandlers(IntSupplier runs) {
         gauge(
-                "tailrace.executor.outlasting",
+                "tailrace.executor.stuck.handlers",
                 "Handlers still running 10 s after their timeout; each occupies a worker",
                 null,
                 commonTags,
@@ -150,7 +152,7 @@ public final class ExecutorMetrics {
     }
 
     public void registerPausedNames(String kind, IntSupplier names) {
-        gauge("tailrace.executor.held.names", "Paused names", null, commonTags.and("kind", kind), names::getAsInt);
+        gauge("tailrace.executor.paused.names", "Paused names", null, commonTags.and("kind", kind), names::getAsInt);
     }
 
     public void registerUnavailableAge(String name, DoubleSupplier oldestSeconds) {
@@ -211,7 +213,7 @@ public final class ExecutorMetrics {
 
     /** Counts a replacement of the Kafka consumer. */
     public void intakeRestarted() {
-        restarts.increment();
+        restarts.forEach(Counter::increment);
     }
 
     /** Records the time from a row's due time to the start of its handler. */
@@ -247,33 +249,42 @@ public final class ExecutorMetrics {
     }
 
     public void recordBackoff(BackoffReason reason) {
-        registry.counter("tailrace.executor.stepped.back", commonTags.and("why", tagValue(reason)))
-                .increment();
+        counters("tailrace.executor.backoffs", commonTags.and("why", tagValue(reason)))
+                .forEach(Counter::increment);
     }
 
     /** Counts a reply that Kafka acknowledged. */
     public void recordReply(RecordKind kind) {
-        registry.counter("tailrace.executor.answers", commonTags.and("kind", kind.text()))
-                .increment();
+        counters("tailrace.executor.replies", commonTags.and("kind", kind.text()))
+                .forEach(Counter::increment);
     }
 
     /** Counts a reply that failed to send and will be rebuilt. */
     public void recordFailedReply() {
-        registry.counter("tailrace.executor.answers.failed", commonTags).increment();
+        counters("tailrace.executor.replies.failed", commonTags).forEach(Counter::increment);
     }
 
     /** Counts a reply that was too old to send and will be rebuilt. */
     public void recordOutdatedReply() {
-        registry.counter("tailrace.executor.answers.outdated", commonTags).increment();
+        counters("tailrace.executor.replies.outdated", commonTags).forEach(Counter::increment);
     }
 
-    private Gauge gauge(String name, String description, @Nullable String unit, Tags tags, Supplier<Number> value) {
-        return Gauge.builder(name, value)
-                .description(description)
-                .baseUnit(unit)
-                .tags(tags)
-                .strongReference(true)
-                .register(registry);
+    private List<Counter> counters(String name, Tags tags) {
+        return MetricNames.withAlias(name).stream()
+                .map(each -> registry.counter(each, tags))
+                .toList();
+    }
+
+    private List<Gauge> gauge(
+            String name, String description, @Nullable String unit, Tags tags, Supplier<Number> value) {
+        return MetricNames.withAlias(name).stream()
+                .map(each -> Gauge.builder(each, value)
+                        .description(description)
+                        .baseUnit(unit)
+                        .tags(tags)
+                        .strongReference(true)
+                        .register(registry))
+                .toList();
     }
 
     private static String tagValue(Enum<?> value) {

@@ -2,6 +2,8 @@ package io.tailrace.executor.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.MockClock;
+import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
@@ -9,6 +11,7 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.time.Duration;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,23 @@ class MetricNamesTest {
     }
 
     @Test
+    void countsUnderBothNamesInRegistryThatPublishesInSteps() {
+        MockClock clock = new MockClock();
+        SimpleConfig config = Map.of("simple.mode", "step")::get;
+        SimpleMeterRegistry registry = new SimpleMeterRegistry(config, clock);
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+
+        for (int step = 0; step < 2; step++) {
+            metrics.recordReply(RecordKind.DONE);
+            clock.add(config.step());
+            assertThat(registry.get("tailrace.executor.replies").counter().count())
+                    .isOne();
+            assertThat(registry.get("tailrace.executor.answers").counter().count())
+                    .isOne();
+        }
+    }
+
+    @Test
     void reportsAgeOfOldestUnsettledRecord() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
@@ -57,7 +77,8 @@ class MetricNamesTest {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
         metrics.registerBusyWorkers(() -> 0);
-        metrics.registerStuckHandlers(() -> 0);
+        metrics.registerStuckHandlers(() -> 2);
+        metrics.intakeRestarted();
         metrics.registerHandlerSets(() -> 1);
         metrics.registerPausedNames("paused", () -> 0);
         metrics.registerUnavailableAge("name", () -> 0);

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.tailrace.contract.MetricNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -35,8 +36,8 @@ public final class UpkeepMetrics {
 
     private final MeterRegistry registry;
     private final Tags tags;
-    private final Counter dispatched;
-    private final Counter announced;
+    private final List<Counter> dispatched;
+    private final List<Counter> announced;
 
     /** The latest result by channel; empty before the first check. */
     private final Map<String, CheckResult> results = new ConcurrentHashMap<>();
@@ -46,7 +47,7 @@ public final class UpkeepMetrics {
     UpkeepMetrics(MeterRegistry registry, String source, List<String> channels, BooleanSupplier active) {
         this.registry = registry;
         this.tags = Tags.of("source", source);
-        gauge("on.duty", "1 on the active instance", null, () -> active.getAsBoolean() ? 1 : 0);
+        gauge("active", "1 on the active instance", null, () -> active.getAsBoolean() ? 1 : 0);
         gauge("overdue.rows", "Rows that are overdue", null, () -> aggregate(OverdueCounts::rows));
         gauge(
                 "oldest.overdue.age",
@@ -54,8 +55,8 @@ public final class UpkeepMetrics {
                 "seconds",
                 () -> aggregate(OverdueCounts::oldestSeconds));
         gauge("lagging", "1 if lag explains the overdue rows", null, this::lagging);
-        this.dispatched = counter("woken.rows", "Rows dispatched again", tags);
-        this.announced = counter("announced.rows", "Dead letters requested again", tags);
+        this.dispatched = counters("dispatched.rows", "Rows dispatched again", tags);
+        this.announced = counters("requested.dead.letters", "Dead letters requested again", tags);
         for (Job job : Job.values()) {
             failures(job);
             timer(job);
@@ -80,21 +81,21 @@ public final class UpkeepMetrics {
     }
 
     void recordDispatched(OverdueCounts rows) {
-        dispatched.increment(rows.pending());
-        announced.increment(rows.dead());
+        dispatched.forEach(counter -> counter.increment(rows.pending()));
+        announced.forEach(counter -> counter.increment(rows.dead()));
     }
 
     void recordExpired(String channel, long letters) {
-        counter("expired.letters", "Expired dead letters", tags.and("x", channel))
-                .increment(letters);
+        counters("expired.letters", "Expired dead letters", tags.and("x", channel))
+                .forEach(counter -> counter.increment(letters));
     }
 
     void recordPurged(String table, long rows) {
-        counter("purged.rows", "Deleted rows", tags.and("table", table)).increment(rows);
+        counters("purged.rows", "Deleted rows", tags.and("table", table)).forEach(counter -> counter.increment(rows));
     }
 
     void recordFailure(Job job) {
-        failures(job).increment();
+        failures(job).forEach(Counter::increment);
     }
 
     void recordDuration(Job job, Duration time) {
@@ -111,8 +112,8 @@ public final class UpkeepMetrics {
         return tags.and("task", job.text(), "job", job.text());
     }
 
-    private Counter failures(Job job) {
-        return counter("failures", "Failed passes", jobTags(job));
+    private List<Counter> failures(Job job) {
+        return counters("failures", "Failed passes", jobTags(job));
     }
 
     private Timer timer(Job job) {
@@ -122,19 +123,23 @@ public final class UpkeepMetrics {
                 .register(registry);
     }
 
-    private Counter counter(String name, String description, Tags allTags) {
-        return Counter.builder(PREFIX + name)
-                .description(description)
-                .tags(allTags)
-                .register(registry);
+    private List<Counter> counters(String name, String description, Tags allTags) {
+        return MetricNames.withAlias(PREFIX + name).stream()
+                .map(each -> Counter.builder(each)
+                        .description(description)
+                        .tags(allTags)
+                        .register(registry))
+                .toList();
     }
 
     private void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
-        Gauge.builder(PREFIX + name, value::getAsDouble)
-                .description(description)
-                .baseUnit(unit)
-                .tags(tags)
-                .strongReference(true)
-                .register(registry);
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            Gauge.builder(each, value::getAsDouble)
+                    .description(description)
+                    .baseUnit(unit)
+                    .tags(tags)
+                    .strongReference(true)
+                    .register(registry);
+        }
     }
 }

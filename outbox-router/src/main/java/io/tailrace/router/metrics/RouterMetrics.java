@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
 import java.time.Duration;
@@ -40,7 +41,7 @@ public final class RouterMetrics {
     private final AtomicInteger intakeStopped = new AtomicInteger();
     private final MultiGauge topicDown;
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
-    private final Map<String, Counter> counters = new ConcurrentHashMap<>();
+    private final Map<String, List<Counter>> counters = new ConcurrentHashMap<>();
 
     public RouterMetrics(MeterRegistry registry) {
         this(registry, InstantSource.system());
@@ -57,8 +58,8 @@ public final class RouterMetrics {
                 .serviceLevelObjectives(ATTEMPT_BUCKETS)
                 .register(registry);
         gauge("blocked.keys", "Keys that have waiting rows", TaskLaneMetrics::keys);
-        gauge("parked.rows", "Rows that wait on lanes", TaskLaneMetrics::rows);
-        gauge("parked.bytes", "Size of the rows that wait on lanes", TaskLaneMetrics::bytes);
+        gauge("waiting.rows", "Rows that wait on lanes", TaskLaneMetrics::rows);
+        gauge("waiting.bytes", "Size of the rows that wait on lanes", TaskLaneMetrics::bytes);
         gauge("scheduled.commands", "Commands that are not yet due", TaskLaneMetrics::commands);
         Gauge.builder(PREFIX + "oldest.blocked.age", tasks, all -> age(oldest(all), clock.millis()))
                 .description("Time since the oldest blocked key became blocked")
@@ -68,16 +69,18 @@ public final class RouterMetrics {
                 .description("Unavailable destinations that rows wait for")
                 .register(registry);
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
-            routedCounter(channel);
-            retryCounter(channel);
+            routedCounters(channel);
+            retryCounters(channel);
             for (Reason reason : Reason.values()) {
-                deadLetterCounter(channel, reason);
+                deadLetterCounters(channel, reason);
             }
         }
-        dispatchCounter(Topics.COMMANDS);
-        Gauge.builder(PREFIX + "intake.stopped", intakeStopped, Number::doubleValue)
-                .description("1 while an outage suspends the consumption of all rows")
-                .register(registry);
+        dispatchCounters(Topics.COMMANDS);
+        for (String each : MetricNames.withAlias(PREFIX + "suspended")) {
+            Gauge.builder(each, intakeStopped, Number::doubleValue)
+                    .description("1 while an outage suspends the consumption of all rows")
+                    .register(registry);
+        }
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
                 .register(registry);
@@ -95,25 +98,25 @@ public final class RouterMetrics {
     }
 
     public void recordRouted(String channel, Duration sinceCommit) {
-        routedCounter(channel).increment();
+        routedCounters(channel).forEach(Counter::increment);
         commitToRouted.record(sinceCommit);
     }
 
     public void recordDueCommand(String channel, Duration late) {
-        routedCounter(channel).increment();
+        routedCounters(channel).forEach(Counter::increment);
         lateness.record(late);
     }
 
     public void recordRetry(String channel) {
-        retryCounter(channel).increment();
+        retryCounters(channel).forEach(Counter::increment);
     }
 
     public void recordDispatch(String channel) {
-        dispatchCounter(channel).increment();
+        dispatchCounters(channel).forEach(Counter::increment);
     }
 
     public void recordDeadLetter(String channel, Reason reason) {
-        deadLetterCounter(channel, reason).increment();
+        deadLetterCounters(channel, reason).forEach(Counter::increment);
     }
 
     /** Records the failed attempts of an event that was delivered or became a dead letter. */
@@ -141,39 +144,43 @@ public final class RouterMetrics {
         intakeStopped.set(isStopped ? 1 : 0);
     }
 
-    private Counter routedCounter(String channel) {
-        return counter("routed", "Rows routed", channel);
+    private List<Counter> routedCounters(String channel) {
+        return counters("routed", "Rows routed", channel);
     }
 
-    private Counter retryCounter(String channel) {
-        return counter("retried", "Failed attempts that are retried", channel);
+    private List<Counter> retryCounters(String channel) {
+        return counters("retried", "Failed attempts that are retried", channel);
     }
 
-    private Counter dispatchCounter(String channel) {
-        return counter("released", "Rows dispatched from lanes to executors", channel);
+    private List<Counter> dispatchCounters(String channel) {
+        return counters("dispatched", "Rows dispatched from lanes to executors", channel);
     }
 
-    private Counter deadLetterCounter(String channel, Reason reason) {
+    private List<Counter> deadLetterCounters(String channel, Reason reason) {
         return counters.computeIfAbsent(
                 "dead.letters " + channel + ' ' + reason,
-                any -> Counter.builder(PREFIX + "dead.letters")
-                        .description("Rows that became dead letters")
-                        .tag("x", channel)
-                        .tag("reason", reason.text())
-                        .register(registry));
+                any -> MetricNames.withAlias(PREFIX + "dead.letters").stream()
+                        .map(each -> Counter.builder(each)
+                                .description("Rows that became dead letters")
+                                .tag("x", channel)
+                                .tag("reason", reason.text())
+                                .register(registry))
+                        .toList());
     }
 
     private static long oldest(Set<TaskLaneMetrics> tasks) {
         return tasks.stream().mapToLong(TaskLaneMetrics::oldest).min().orElse(Long.MAX_VALUE);
     }
 
-    private Counter counter(String name, String description, String channel) {
+    private List<Counter> counters(String name, String description, String channel) {
         return counters.computeIfAbsent(
                 name + ' ' + channel,
-                any -> Counter.builder(PREFIX + name)
-                        .description(description)
-                        .tag("x", channel)
-                        .register(registry));
+                any -> MetricNames.withAlias(PREFIX + name).stream()
+                        .map(each -> Counter.builder(each)
+                                .description(description)
+                                .tag("x", channel)
+                                .register(registry))
+                        .toList());
     }
 
     private Timer timer(String name, String description) {
@@ -184,9 +191,11 @@ public final class RouterMetrics {
     }
 
     private void gauge(String name, String description, ToLongFunction<TaskLaneMetrics> value) {
-        Gauge.builder(PREFIX + name, tasks, all -> all.stream().mapToLong(value).sum())
-                .description(description)
-                .register(registry);
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            Gauge.builder(each, tasks, all -> all.stream().mapToLong(value).sum())
+                    .description(description)
+                    .register(registry);
+        }
     }
 
     /** The age in seconds; 0 if {@code oldest} is {@code Long.MAX_VALUE}, which means none. */

@@ -28,6 +28,8 @@ class MetricNamesTest {
         var pending = new BacklogMetrics(registry, clock, Map.of("shop/shop", "shop"));
         assertThat(new Object[] {router, deadLetters, pending}).doesNotContainNull();
         router.topicsDown(Map.of("shop.events.dlq", "missing"));
+        router.recordDispatch("commands");
+        router.intakeStopped(true);
 
         MetricsReference.assertListed("Router", registry);
         ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
