@@ -34,7 +34,7 @@ final class EventReplay implements AutoCloseable {
     private final RecordFetcher topic;
     private final DeadLetterActionRecords records;
 
-    /** By {@link DeadLetter#key()}. */
+    /** How many newer events of the same ordering key were delivered, by {@link DeadLetter#key()}. */
     private Map<String, NewerCount> newer = Map.of();
 
     EventReplay(TailraceConfig config, String channel, OperatorRequest request) {

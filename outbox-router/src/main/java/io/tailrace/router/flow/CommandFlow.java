@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * waits for its {@code run_at} does not block its key.
  *
  * <p>The router writes no dead letter for a command that it rejects, because the table is authoritative. An executor
- * stamps the row DEAD, and its reply produces the dead letter. That request goes through the commands topic, since only
- * an offset there gives the row a place.
+ * stamps the row DEAD, and its reply produces the dead letter. That request goes through the commands topic, since the
+ * offset there becomes the row's place (its sequence number within its key).
  */
 final class CommandFlow {
 
@@ -43,7 +43,7 @@ final class CommandFlow {
 
     private final TaskView task;
     private final SubscriptionFlows subscriptions;
-    /** Handles commands after their first stamp. */
+    /** The flow of the commands channel. It owns the lanes and handles executors' replies. */
     private final SubscriptionFlow subscription;
 
     private final DeadLetterPlanner deadLetters;
@@ -135,7 +135,10 @@ final class CommandFlow {
         return STORED_DECODER.decode(record).match(command -> dispatch(command, dueAt), this::onMalformed);
     }
 
-    /** Executors take the epoch of a place from the seq. With an older epoch the command would overtake waiting rows. */
+    /**
+     * Sends the command with the current epoch in its {@code tailrace-seq} header. Executors build the row's place from
+     * that epoch, so an older one would let the command overtake waiting rows.
+     */
     private Plan dispatch(DecodedRecord command, long dueAt) {
         Place seq = epochs.current(command.source(), command.seq());
         return Plan.send(RouterRecords.dueCommand(command, seq, dueTopic), () -> {

@@ -213,7 +213,7 @@ final class EventFlow extends LaneFlow {
                         : laneOf(event));
     }
 
-    /** All waits for the first check of the destination count as one stored wait, which is subtracted here. */
+    /** How often the destination was found down. Once a row has waited, its stored count is one higher than that. */
     private static int timesFoundDown(LaneRow row) {
         return Math.max(0, row.status().waits() - 1);
     }

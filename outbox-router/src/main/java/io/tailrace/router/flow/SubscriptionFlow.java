@@ -80,10 +80,10 @@ final class SubscriptionFlow extends LaneFlow {
 
     private Plan plan(DecodedRecord reply) {
         if (reply.kind() == RecordKind.CONTROL) {
-            // A delayed executor may report the death again; that must not stop the key again.
+            // A delayed executor may report the row as dead again; that must not stop the key again.
             return unblock(reply, () -> markFinished(reply, reply.revision()));
         }
-        // The place of an event is its seq. A command has none before its first stamp.
+        // An event's place is its tailrace-seq header. A command gets a place when an executor first stamps it.
         Place place = reply.place().orElse(isEventChannel ? reply.seq() : null);
         if (reply.kind() == RecordKind.WAITING || isOutdated(reply, place)) {
             return Plan.NONE;
@@ -147,7 +147,7 @@ final class SubscriptionFlow extends LaneFlow {
         return new LaneEvent(kind, place, reply.revision(), notBefore, reply.attempts(), 0, record);
     }
 
-    /** Separates the meanings that share one kind on the wire. */
+    /** Maps a reply to a lane event. One reply kind can stand for several events. */
     private LaneEvent.Kind laneEventKind(DecodedRecord reply, Place place) {
         return switch (reply.kind()) {
             case FAILED -> {
@@ -163,7 +163,7 @@ final class SubscriptionFlow extends LaneFlow {
             case DONE ->
                 reply.record().has(HeaderName.FORWARDED_BY) ? LaneEvent.Kind.DONE_BY_PEER : LaneEvent.Kind.DONE;
             case DEAD -> stopsKey(reply) ? LaneEvent.Kind.STOPPED : LaneEvent.Kind.DEAD;
-            // The row of an event keeps the revision of its death until an executor has the replay.
+            // A dead event's revision rises only when an executor claims the replay, so it cannot fence here.
             case REPLAY -> isStopped(reply, place) ? LaneEvent.Kind.REPLAYED_UNFENCED : LaneEvent.Kind.REPLAYED;
             default -> throw new IllegalStateException("the decoder passed '" + reply.kind() + "' as a reply");
         };
@@ -301,7 +301,7 @@ final class SubscriptionFlow extends LaneFlow {
         return stored != null && stored.state() == RowState.STOPPED;
     }
 
-    /** The dead letter of a row that stops its key is written together with its marker. */
+    /** The dead letter of a row that stops its key is written in the transaction that marks the row as stopped. */
     private boolean hasDeadLetter(DecodedRecord dead, Place place) {
         LaneRow stored = storedRow(dead, place);
         return stored != null

@@ -50,7 +50,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         TaskLaneMetrics taskMetrics = dependencies.metrics().registerTask();
 
         laneMetrics = taskMetrics;
-        // A revived task still has a punctuator that refers to its previous Router.
+        // A revived task still has a punctuator that refers to its previous TaskRouter.
         timer.cancel();
         timerDueMillis = TaskRouter.NOTHING_DUE;
         TaskRouter.Stores stores = new TaskRouter.Stores(
