@@ -15,7 +15,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -44,6 +43,7 @@ public final class Stack {
 
     private final String namespace;
     private @Nullable String database;
+    private boolean postgresUsed;
     private boolean kafkaUsed;
 
     /** The process id keeps namespaces unique if two JVMs share a broker. */
@@ -71,15 +71,17 @@ public final class Stack {
         String name = database;
         if (name == null) {
             name = namespace;
+            postgresUsed = true;
             postgres().createDatabase(name);
             database = name;
         }
         return name;
     }
 
-    /** Creates an additional empty database, which is dropped together with the first. */
-    public String anotherDatabase(String suffix) {
+    /** Creates an additional empty database, which is dropped after the test. */
+    public synchronized String anotherDatabase(String suffix) {
         String name = namespace + "_" + suffix;
+        postgresUsed = true;
         postgres().createDatabase(name);
         return name;
     }
@@ -179,7 +181,7 @@ public final class Stack {
         boolean databases;
         synchronized (this) {
             topics = kafkaUsed;
-            databases = database != null;
+            databases = postgresUsed;
         }
         if (databases) {
             dropDatabases();
@@ -191,7 +193,7 @@ public final class Stack {
 
     /** Ends sessions, then drops slots, then databases. A leftover slot would retain the WAL of the whole server. */
     private void dropDatabases() throws SQLException {
-        String namePattern = "'^" + Pattern.quote(namespace).replace("\\Q", "").replace("\\E", "") + "(_|$)'";
+        String namePattern = "'^" + namespace + "(_|$)'";
         try (Connection connection = DriverManager.getConnection(postgres().jdbcUrl());
                 Statement statement = connection.createStatement()) {
             for (String name : names(statement, "SELECT datname FROM pg_database WHERE datname ~ " + namePattern)) {

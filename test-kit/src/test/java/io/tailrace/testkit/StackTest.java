@@ -3,6 +3,7 @@ package io.tailrace.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.embedded.harness.SqlRunner;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
@@ -44,6 +45,14 @@ class StackTest {
         stack.createTopic("left", 2);
         // Left open on purpose: cleanup must still drop the database.
         stack.connect().createStatement().execute("BEGIN; INSERT INTO only_here VALUES (1)");
+    }
+
+    @Test
+    void additionalDatabaseIsDroppedIfFirstWasNeverUsed(Stack stack) throws Exception {
+        String name = stack.anotherDatabase("only");
+        stack.cleanUp();
+        assertThat(new SqlRunner(stack.postgres().jdbcUrl()).texts("SELECT datname FROM pg_database"))
+                .doesNotContain(name);
     }
 
     @Test

@@ -30,7 +30,7 @@ public final class BackgroundThreads implements AutoCloseable {
     private void run(Task task) {
         try {
             task.run();
-        } catch (Exception e) {
+        } catch (Throwable e) {
             fail(e);
         }
     }
