@@ -9,7 +9,9 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -127,6 +129,27 @@ class ArchitectureTest {
                     .check(CLASSES);
         });
         assertThat(CLASSES.stream().map(ArchitectureTest::module).distinct()).isSubsetOf(ALLOWED_DEPENDENCIES.keySet());
+    }
+
+    /** Each package is a slice, including a module's root package. */
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void engineMetricsMethodsReturnVoid() {
+        methods()
+                .that()
+                .areDeclaredInClassesThat(resideInAnyPackage(ROOT + "engine..", ROOT + "postgres.."))
+                .and()
+                .areDeclaredInClassesThat()
+                .haveSimpleNameEndingWith("Metrics")
+                .and()
+                .areNotPrivate()
+                .should()
+                .haveRawReturnType(void.class)
+                .check(CLASSES);
     }
 
     @Test
