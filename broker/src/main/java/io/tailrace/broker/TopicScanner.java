@@ -23,7 +23,7 @@ import org.apache.kafka.common.utils.Timer;
  * Reads offset ranges of Kafka topics without a consumer group. Skips offsets that retention deletes meanwhile. Not
  * thread-safe.
  */
-public final class TopicScanner implements AutoCloseable {
+final class TopicScanner implements AutoCloseable {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 

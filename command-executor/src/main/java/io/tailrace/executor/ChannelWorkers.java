@@ -62,7 +62,7 @@ final class ChannelWorkers implements AutoCloseable {
     /**
      * Starts the workers. They get rows after {@link #consume}.
      *
-     * @throws StartRefused when the database lacks something that an operator must provide
+     * @throws io.tailrace.contract.StartRefused when the database lacks something that an operator must provide
      */
     void open(RowTable table, ChannelHandlers handling, RowSecrets secrets, Clock clock) {
         ExecutorConfig executor = config.executor();

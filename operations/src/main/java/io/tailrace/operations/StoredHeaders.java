@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Parses the JSON {@code headers} column of a row. This is not done in SQL: PostgreSQL stores JSON that its own
  * functions reject, such as {@code \u0000}, and its error message would quote the value.
  */
-public final class StoredHeaders {
+final class StoredHeaders {
 
     private static final JsonFactory JSON = new JsonFactory();
 

@@ -19,7 +19,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 
 /** Recreates the topics for each contender and counts the rows that it delivered. */
-public final class BenchmarkTopics implements AutoCloseable {
+final class BenchmarkTopics implements AutoCloseable {
 
     /** Tailrace's default. */
     private static final int PARTITIONS = 12;

@@ -14,7 +14,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * Stores a slot's WAL position in the compacted topic {@code <ns>.positions}. The key is the slot name and the value is
  * {@link WalPosition#toJson()}.
  */
-public record PositionTopic(KafkaConfig kafka, String topic, String slot) {
+record PositionTopic(KafkaConfig kafka, String topic, String slot) {
 
     /** Exceeds the producers' transaction timeout, because another slot's engine may have died with an open transaction. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(90);

@@ -40,10 +40,6 @@ record DeliveryComparison(
         return new DeliveryComparison(committed.size(), delivered.size(), missing, duplicated, unexpected);
     }
 
-    boolean isExactlyOnce() {
-        return missing.isEmpty() && duplicated.isEmpty() && unexpected.isEmpty();
-    }
-
     /**
      * Finds records whose sequence number does not increase within their topic and key, or whose key changed partition.
      * Replayed rows that are marked as late are exempt.

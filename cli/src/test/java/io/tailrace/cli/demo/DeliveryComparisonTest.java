@@ -20,10 +20,8 @@ class DeliveryComparisonTest {
     @Test
     void detectsMissingDuplicatedAndUnexpectedIds() {
         assertThat(DeliveryComparison.of(Set.of(A, B), List.of(text(B), text(A)))
-                        .isExactlyOnce())
-                .isTrue();
+                        ).isEqualTo(new DeliveryComparison(2, 2, Set.of(), List.of(), Set.of()));
         DeliveryComparison mismatch = DeliveryComparison.of(Set.of(A, B), List.of(text(A), text(C), text(A)));
-        assertThat(mismatch.isExactlyOnce()).isFalse();
         assertThat(mismatch.missing()).containsExactly(text(B));
         assertThat(mismatch.duplicated()).containsExactly(text(A));
         assertThat(mismatch.unexpected()).containsExactly(text(C));

@@ -69,10 +69,6 @@ public final class SecretPaths {
         return payloadPaths.isEmpty() && headerNames.isEmpty();
     }
 
-    public boolean hasPayloadPaths() {
-        return !payloadPaths.isEmpty();
-    }
-
     /**
      * Returns the redacted payload. Returns empty if payload paths exist but the payload is not JSON, because its
      * secrets cannot be located.

@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
@@ -76,7 +77,7 @@ public final class DeadLetterAdmin {
      *
      * @param before both the last failure and the record timestamp must be earlier
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
-     * @throws OperationFailed if the database is unreachable
+     * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport expire(String channel, DeadLetterFilter filter, Instant before, OperatorRequest request) {
         return new DeadLetterActions(config, channel, request).expire(filter, before);
@@ -92,7 +93,7 @@ public final class DeadLetterAdmin {
      * Delivers the selected dead letters again, with their attempts reset.
      *
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
-     * @throws OperationFailed if the database of the commands is unreachable
+     * @throws OperationFailedException if the database of the commands is unreachable
      */
     public ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request) {
         return replay(channel, filter, request, DeadLetterTransactions.BATCH_ROWS);
@@ -117,7 +118,7 @@ public final class DeadLetterAdmin {
      *
      * @param filter must contain ids; ids without a dead letter are omitted from the report
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
-     * @throws OperationFailed if the database is unreachable
+     * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
         return new DeadLetterActions(config, channel, request).discard(requireIds(filter, "discard"));
@@ -136,7 +137,7 @@ public final class DeadLetterAdmin {
      *
      * @param filter must contain ids; ids without a dead letter are omitted from the report
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
-     * @throws OperationFailed if the database is unreachable
+     * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
         return new DeadLetterActions(config, channel, request).skip(requireIds(filter, "skip"));

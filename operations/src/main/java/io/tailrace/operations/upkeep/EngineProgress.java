@@ -11,7 +11,7 @@ import java.util.Optional;
  * Waits until the engine's replication slot confirms the current WAL position, which proves that all earlier commits
  * are in Kafka.
  */
-public final class EngineProgress {
+final class EngineProgress {
 
     /** A running engine confirms with every heartbeat. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** A session advisory lock that lets only one purge run in a schema at a time, whether by upkeep or by an operator. */
-public final class PurgeLock {
+final class PurgeLock {
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(250);
 

@@ -13,7 +13,7 @@ import io.tailrace.contract.record.Place;
  *     LaneEvent}
  * @param blockedSince when the key became blocked, in epoch milliseconds
  */
-public record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince) {
+record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince) {
 
     /** No timer. */
     public static final long NEVER = Long.MAX_VALUE;

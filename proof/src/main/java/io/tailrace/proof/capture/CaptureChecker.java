@@ -12,7 +12,7 @@ import java.util.UUID;
  * Counts missing, duplicated, uncommitted and reordered records in the raw topics, using one bit per row. Add all
  * committed rows first, then the records in reading order. Not thread-safe.
  */
-public final class CaptureChecker {
+final class CaptureChecker {
 
     /** Whether a record carries a row or its cancellation. */
     public enum RecordType {

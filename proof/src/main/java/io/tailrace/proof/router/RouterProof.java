@@ -1,5 +1,6 @@
 package io.tailrace.proof.router;
 
+import io.tailrace.proof.ProofAbortedException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Topics;
@@ -77,7 +78,7 @@ public final class RouterProof {
         routers = new RouterPair(testbed, settings.guarantee());
     }
 
-    /** @throws ProofStuck if a wait times out or the run is cancelled */
+    /** @throws ProofAbortedException if a wait times out or the run is cancelled */
     public static ProofResult run(
             KillSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {

@@ -11,22 +11,22 @@
  *
  * <h2>Steps</h2>
  *
- * {@link io.tailrace.system.simulation.Step} lists the actions and faults: application and operator calls,
+ * {@link io.tailrace.system.simulation.SimulationStep} lists the actions and faults: application and operator calls,
  * partial progress, crashes, stale state directories, failovers, clock skew, lowered limits, unavailable destinations,
  * rejected records, reloaded routes, altered publications and added partitions.
- * {@link io.tailrace.system.simulation.Histories} picks steps from a seed.
+ * {@link io.tailrace.system.simulation.ScenarioGenerator} picks steps from a seed.
  *
  * <p>Not simulated: partitions added to Tailrace's own topics (there is one router task), the engine's recovery
  * itself, and a failover that loses the completion of an event.
  *
  * <h2>Model</h2>
  *
- * A {@link io.tailrace.system.simulation.Row} holds a row's scripted outcomes and whether it was cancelled or
+ * A {@link io.tailrace.system.simulation.ModelRow} holds a row's scripted outcomes and whether it was cancelled or
  * reordered. A failover rolls the model back together with the database.
  *
  * <h2>Guarantees</h2>
  *
- * After the last step, {@link io.tailrace.system.simulation.Healing} clears all faults, replays dead letters
+ * After the last step, {@link io.tailrace.system.simulation.ScenarioFinisher} clears all faults, replays dead letters
  * and advances time. The simulation checks that:
  *
  * <ul>

@@ -52,10 +52,6 @@ public final class CommitHistory {
         return history;
     }
 
-    public int size() {
-        return committed.size();
-    }
-
     private void add(Row row) {
         if (committed.putIfAbsent(row.id(), row) != null) {
             throw new IllegalArgumentException("Two committed rows with the id " + row.id());
