@@ -102,6 +102,11 @@ public final class FailureKinds {
         return Stream.iterate(error, cause -> cause != null && seen.add(cause), Throwable::getCause);
     }
 
+    /** Whether the error or one of its causes has the given type. */
+    public static boolean hasCause(Throwable error, Class<? extends Throwable> type) {
+        return causes(error).anyMatch(type::isInstance);
+    }
+
     private static Optional<FailureKind> specificKind(Throwable cause) {
         if (cause instanceof SQLException sql) {
             return SqlStates.kindOf(sql.getSQLState());

@@ -60,10 +60,10 @@ public final class KafkaErrors {
      */
     public static String describe(Throwable error, KafkaConfig kafka, String operation) {
         String reason = maskSecrets(rootMessage(error), kafka.currentProperties());
-        if (hasCause(error, ClientCreationException.class)) {
+        if (FailureKinds.hasCause(error, ClientCreationException.class)) {
             return reason;
         }
-        if (hasCause(error, TimeoutException.class)) {
+        if (FailureKinds.hasCause(error, TimeoutException.class)) {
             return "Kafka does not answer: " + reason
                     + diagnose(kafka).map(diagnosis -> ". " + diagnosis).orElse("");
         }
@@ -103,10 +103,10 @@ public final class KafkaErrors {
                 && settings.get(KafkaSecurityValidator.JAAS) instanceof String jaas
                 && KafkaSecurityValidator.loginEntry(new Password(jaas)).isEmpty()) {
             reason = "kafka.properties.sasl.jaas.config is not a valid JAAS entry";
-        } else if (hasCause(error, LoginException.class)) {
+        } else if (FailureKinds.hasCause(error, LoginException.class)) {
             reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
             needsOperator = false;
-        } else if (FailureKinds.needsOperator(error) || !hasCause(error, IOException.class)) {
+        } else if (FailureKinds.needsOperator(error) || !FailureKinds.hasCause(error, IOException.class)) {
             reason += ". Check kafka.properties";
         } else {
             needsOperator = false;
@@ -142,16 +142,16 @@ public final class KafkaErrors {
     }
 
     private static String advice(Throwable error, String servers, String operation) {
-        if (hasCause(error, SslAuthenticationException.class)) {
+        if (FailureKinds.hasCause(error, SslAuthenticationException.class)) {
             return ". " + tlsAdvice(rootMessage(error));
         }
-        if (hasCause(error, UnsupportedSaslMechanismException.class)) {
+        if (FailureKinds.hasCause(error, UnsupportedSaslMechanismException.class)) {
             return ". Check kafka.properties.sasl.mechanism";
         }
-        if (hasCause(error, IllegalSaslStateException.class)) {
+        if (FailureKinds.hasCause(error, IllegalSaslStateException.class)) {
             return ". The listener expects no SASL login: check kafka.properties.security.protocol";
         }
-        if (hasCause(error, AuthenticationException.class)) {
+        if (FailureKinds.hasCause(error, AuthenticationException.class)) {
             return ". Check the credentials in kafka.properties.sasl.jaas.config";
         }
         return FailureKinds.causes(error)
@@ -185,9 +185,5 @@ public final class KafkaErrors {
         return denied instanceof TransactionalIdAuthorizationException
                 ? grantAdvice(servers, "Write", "--transactional-id " + prefixed)
                 : "The rights of each part are listed in docs/run/rights.md";
-    }
-
-    private static boolean hasCause(Throwable error, Class<? extends Throwable> type) {
-        return FailureKinds.causes(error).anyMatch(type::isInstance);
     }
 }

@@ -59,8 +59,7 @@ public final class LoginRetryingProducer {
     }
 
     private synchronized void onFailure(KafkaProducer<byte[], byte[]> delegate, Exception failure) {
-        loginFailed |= delegate == producer
-                && FailureKinds.causes(failure).anyMatch(AuthenticationException.class::isInstance);
+        loginFailed |= delegate == producer && FailureKinds.hasCause(failure, AuthenticationException.class);
     }
 
     private synchronized KafkaProducer<byte[], byte[]> current() {

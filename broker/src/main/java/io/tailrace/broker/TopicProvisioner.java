@@ -138,7 +138,7 @@ public final class TopicProvisioner {
                     if (error == null) {
                         logCreated(spec);
                         result.complete(null);
-                    } else if (FailureKinds.causes(error).anyMatch(TopicExistsException.class::isInstance)) {
+                    } else if (FailureKinds.hasCause(error, TopicExistsException.class)) {
                         result.complete(null);
                     } else {
                         result.completeExceptionally(error);

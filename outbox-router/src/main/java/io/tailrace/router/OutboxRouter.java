@@ -10,6 +10,7 @@ import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -114,7 +115,7 @@ public final class OutboxRouter implements Part {
         this.config = config;
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
-        for (String channel : channels(config)) {
+        for (String channel : config.channels()) {
             deadLetterMetricsByTopic.put(topics.deadLetters(channel), new DeadLetterMetrics(registry, clock, channel));
         }
         Map<String, String> sources = new LinkedHashMap<>();
@@ -124,11 +125,6 @@ public final class OutboxRouter implements Part {
         this.pending = new BacklogMetrics(registry, clock, sources);
         this.gate = new IntakeGate(metrics);
         this.clock = clock;
-    }
-
-    private static List<String> channels(TailraceConfig config) {
-        return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
-                .toList();
     }
 
     @Override
@@ -153,9 +149,7 @@ public final class OutboxRouter implements Part {
             String reason = KafkaErrors.describe(e, config.kafka());
             LOG.warn("Router cannot start yet and keeps retrying. {}", reason);
             state.transitionTo(State.STARTING, reason);
-            Thread starter = new Thread(() -> retryStart(admin, routes), "tailrace-router-start");
-            starter.setDaemon(true);
-            starter.start();
+            Daemons.start("tailrace-router-start", () -> retryStart(admin, routes));
         }
     }
 

@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,7 +49,7 @@ final class DeadLetterFilterOptions {
     private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
     List<String> channels(TailraceConfig config) {
-        List<String> all = allChannels(config);
+        List<String> all = config.channels();
         List<String> selected = channels == null ? all : ConfigOption.splitList(channels);
         if (selected.isEmpty()) {
             throw new UsageError("--channel is empty");
@@ -70,11 +69,6 @@ final class DeadLetterFilterOptions {
 
     boolean isSingleChannel() {
         return channels != null && ConfigOption.splitList(channels).size() == 1;
-    }
-
-    static List<String> allChannels(TailraceConfig config) {
-        return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
-                .toList();
     }
 
     boolean isUnfiltered() {

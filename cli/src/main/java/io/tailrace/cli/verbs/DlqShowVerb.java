@@ -65,7 +65,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
         List<DeadLetter> found = new ArrayList<>();
-        for (String channel : DeadLetterFilterOptions.allChannels(loadedConfig)) {
+        for (String channel : loadedConfig.channels()) {
             found.addAll(deadLetters.list(channel, DeadLetterFilter.ofRows(Set.of(rowId))));
         }
         if (found.isEmpty()) {

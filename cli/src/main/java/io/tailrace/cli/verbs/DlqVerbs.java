@@ -187,7 +187,7 @@ public final class DlqVerbs extends Verb.Group {
                     .failedIn(windowOptions.window());
             Replay.OperatorRequest request = operator.toRequest(dryRun);
             Set<String> missing = new LinkedHashSet<>(rowIds);
-            int exitCode = applyToChannels(DeadLetterFilterOptions.allChannels(loadedConfig), emptyMessage, channel -> {
+            int exitCode = applyToChannels(loadedConfig.channels(), emptyMessage, channel -> {
                 Replay.ActionReport report = action.apply(channel, selected, request);
                 report.rows().forEach(row -> {
                     missing.remove(row.letter().rowId());

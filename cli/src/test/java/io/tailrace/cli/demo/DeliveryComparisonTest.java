@@ -19,8 +19,8 @@ class DeliveryComparisonTest {
 
     @Test
     void detectsMissingDuplicatedAndUnexpectedIds() {
-        assertThat(DeliveryComparison.of(Set.of(A, B), List.of(text(B), text(A)))
-                        ).isEqualTo(new DeliveryComparison(2, 2, Set.of(), List.of(), Set.of()));
+        assertThat(DeliveryComparison.of(Set.of(A, B), List.of(text(B), text(A))))
+                .isEqualTo(new DeliveryComparison(2, 2, Set.of(), List.of(), Set.of()));
         DeliveryComparison mismatch = DeliveryComparison.of(Set.of(A, B), List.of(text(A), text(C), text(A)));
         assertThat(mismatch.missing()).containsExactly(text(B));
         assertThat(mismatch.duplicated()).containsExactly(text(A));

@@ -5,6 +5,7 @@ import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KeyPartitions;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
@@ -69,7 +70,7 @@ public final class SecretScrubber implements AutoCloseable {
     private final InstantSource clock;
     private final Secrets secrets;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::run, "tailrace-executor-scrub");
+    private final Thread thread = Daemons.thread("tailrace-executor-scrub", this::run);
     private boolean offsetsInitialized;
     private boolean logged;
 
@@ -83,7 +84,6 @@ public final class SecretScrubber implements AutoCloseable {
         this.metrics = metrics;
         this.clock = clock;
         this.secrets = config.redact().secrets();
-        this.thread.setDaemon(true);
     }
 
     public void start() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The complete configuration of one Tailrace process.
@@ -161,6 +162,12 @@ public record TailraceConfig(
 
     public List<String> subscriptionNames() {
         return subscriptions.stream().map(SubscriptionConfig::name).toList();
+    }
+
+    /** Returns the names of all channels: events, commands, then each subscription. */
+    public List<String> channels() {
+        return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), subscriptionNames().stream())
+                .toList();
     }
 
     /** Returns a copy with only the given source. */

@@ -1,8 +1,8 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.operations.OperationFailedException;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;

@@ -136,7 +136,7 @@ final class DeadLetterTransactions {
             }
             return Completion.COMPLETE;
         } catch (KafkaException error) {
-            if (isFenced(error) || (!isCausedBy(error, RetriableException.class) && session.isTakenOver())) {
+            if (isFenced(error) || (!FailureKinds.hasCause(error, RetriableException.class) && session.isTakenOver())) {
                 return Completion.FENCED;
             }
             throw error;
@@ -159,17 +159,13 @@ final class DeadLetterTransactions {
     }
 
     private static boolean isFenced(KafkaException error) {
-        return isCausedBy(error, ProducerFencedException.class)
-                || isCausedBy(error, InvalidProducerEpochException.class);
+        return FailureKinds.hasCause(error, ProducerFencedException.class)
+                || FailureKinds.hasCause(error, InvalidProducerEpochException.class);
     }
 
     /** Whether the broker rejected a valid transaction, as happens under load on new partitions. A retry can succeed. */
     private static boolean isSpuriousAbort(RuntimeException error) {
-        return isCausedBy(error, InvalidTxnStateException.class)
-                || isCausedBy(error, OutOfOrderSequenceException.class);
-    }
-
-    private static boolean isCausedBy(Throwable error, Class<? extends KafkaException> type) {
-        return FailureKinds.causes(error).anyMatch(type::isInstance);
+        return FailureKinds.hasCause(error, InvalidTxnStateException.class)
+                || FailureKinds.hasCause(error, OutOfOrderSequenceException.class);
     }
 }

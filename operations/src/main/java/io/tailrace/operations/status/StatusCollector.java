@@ -31,7 +31,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
@@ -184,7 +183,7 @@ public final class StatusCollector {
         List<Lag> lags = queries.run(LAGS, kafkaSkipReason, this::lags, List.of());
         Map<String, Map<String, Long>> deadLetters = new TreeMap<>();
         long stopped = 0;
-        for (String channel : channels()) {
+        for (String channel : config.channels()) {
             Optional<List<DeadLetter>> letters = queries.run(
                     DEAD_LETTERS,
                     kafkaSkipReason,
@@ -199,11 +198,6 @@ public final class StatusCollector {
             }
         }
         return new StatusReport(sources, lags, deadLetters, stopped, queries.unknown, List.copyOf(problems));
-    }
-
-    private List<String> channels() {
-        return Stream.concat(Stream.of(Topics.EVENTS, Topics.COMMANDS), config.subscriptionNames().stream())
-                .toList();
     }
 
     private SourceStatus source(

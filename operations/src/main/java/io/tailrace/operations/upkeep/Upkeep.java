@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.FailureKinds;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -77,16 +78,13 @@ public final class Upkeep implements Part {
         this.source = config.source().name();
         this.rhythm = rhythm;
         this.lock = new UpkeepLock(config.source(), min(rhythm.every(), rhythm.everyRetention()));
-        List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
-        channels.addAll(config.subscriptionNames());
-        this.metrics = new UpkeepMetrics(registry, source, channels, () -> active);
+        this.metrics = new UpkeepMetrics(registry, source, config.channels(), () -> active);
         reconcilers.add(new LostRowReconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
         for (String subscription : config.subscriptionNames()) {
             reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
         this.retention = new RetentionJob(config, metrics, clock);
-        this.thread = new Thread(this::run, "tailrace-upkeep-" + source);
-        this.thread.setDaemon(true);
+        this.thread = Daemons.thread("tailrace-upkeep-" + source, this::run);
     }
 
     @Override

@@ -4,10 +4,9 @@ import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.TopicSpec;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,7 +51,7 @@ public final class DeadLetterGuard implements AutoCloseable {
     private static final int MAX_LETTERS = 50_000;
 
     private final TailraceConfig config;
-    private final Thread thread = new Thread(this::run, "tailrace-dead-letter-guard");
+    private final Thread thread = Daemons.thread("tailrace-dead-letter-guard", this::run);
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** End offsets up to which partitions have no hidden letter. */
@@ -67,7 +66,6 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     /** Starts the first pass. */
     public DeadLetterGuard start() {
-        thread.setDaemon(true);
         thread.start();
         return this;
     }
@@ -98,12 +96,11 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     /** Checks every topic once. A failure is logged, and does not affect other topics. */
     public void checkAllTopics() {
-        List<String> channels = new ArrayList<>(List.of(Topics.EVENTS, Topics.COMMANDS));
-        channels.addAll(config.subscriptionNames());
         Admin admin = KafkaClients.admin(config.kafka());
         try {
-            channels.forEach(
-                    channel -> protect(admin, channel, config.topicNames().deadLetters(channel)));
+            config.channels()
+                    .forEach(channel ->
+                            protect(admin, channel, config.topicNames().deadLetters(channel)));
         } finally {
             admin.close(Duration.ZERO);
         }

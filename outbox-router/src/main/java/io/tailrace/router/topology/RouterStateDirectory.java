@@ -99,9 +99,7 @@ public final class RouterStateDirectory {
                     "router.state-directory: %s is in use by another router. Stop that router, or give each router a directory of its own"
                             .formatted(directory.toAbsolutePath()));
         }
-        return FailureKinds.causes(error).anyMatch(ProcessorStateException.class::isInstance)
-                ? unwritable(directory, error)
-                : error;
+        return FailureKinds.hasCause(error, ProcessorStateException.class) ? unwritable(directory, error) : error;
     }
 
     /** Returns a random id that is generated once and stored in the state directory. */

@@ -182,7 +182,7 @@ final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandle
      */
     private static Optional<String> fatalReason(Throwable error) {
         // Joining again would fence the other router in turn.
-        if (FailureKinds.causes(error).anyMatch(FencedInstanceIdException.class::isInstance)) {
+        if (FailureKinds.hasCause(error, FencedInstanceIdException.class)) {
             return Optional.of("another router has joined with the same router.instance-id and has replaced this one."
                     + " Give each router its own router.instance-id; the default is $HOSTNAME");
         }

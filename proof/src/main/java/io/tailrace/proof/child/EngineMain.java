@@ -1,6 +1,7 @@
 package io.tailrace.proof.child;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.CdcEngine;
 import java.time.Clock;
@@ -15,9 +16,7 @@ public final class EngineMain {
         ParentChannel parent = ParentChannel.open();
         CdcEngine engine = new CdcEngine(
                 ChildSettings.parse(arguments).config(), new SimpleMeterRegistry(), Clock.systemUTC(), parent);
-        Thread starter = new Thread(engine::start, "proof-start");
-        starter.setDaemon(true);
-        starter.start();
+        Daemons.start("proof-start", engine::start);
         ParentChannel.reportHealth(engine, 5, health -> {
             // A starting engine gives details only once it has a stream to search.
             boolean searching =

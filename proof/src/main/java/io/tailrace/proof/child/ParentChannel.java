@@ -1,5 +1,6 @@
 package io.tailrace.proof.child;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.embedded.harness.Wait;
@@ -71,9 +72,7 @@ public final class ParentChannel implements BatchListener {
      */
     public static ParentChannel open(Consumer<String> lineHandler) {
         ParentChannel parent = new ParentChannel(lineHandler);
-        Thread listener = new Thread(parent::listen, "proof-parent");
-        listener.setDaemon(true);
-        listener.start();
+        Daemons.start("proof-parent", parent::listen);
         return parent;
     }
 

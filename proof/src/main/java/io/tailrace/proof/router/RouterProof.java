@@ -1,6 +1,5 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.proof.ProofAbortedException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Topics;
@@ -9,6 +8,7 @@ import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.ProofReplayer;
 import io.tailrace.proof.ProofResult;
