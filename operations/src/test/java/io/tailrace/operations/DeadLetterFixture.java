@@ -5,7 +5,6 @@ import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -14,7 +13,6 @@ import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
@@ -70,20 +68,7 @@ public final class DeadLetterFixture {
                         "partitions", Integer.toString(partitions),
                         "replication", "1",
                         "min-insync-replicas", "1"));
-        return ConfigReader.read(tree, Map.of(), new Surroundings() {
-                    @Override
-                    public Optional<String> variable(String name) {
-                        return Optional.empty();
-                    }
-
-                    @Override
-                    public String file(String path) {
-                        throw new AssertionError(path);
-                    }
-                })
-                .match(read -> read, problems -> {
-                    throw new AssertionError(problems);
-                });
+        return ConfigReader.readOrThrow(tree);
     }
 
     /** Writes dead letters with ids {@code row-<n>}, keys {@code key-<n % keys>} and raw offsets {@code n}, from 0. */

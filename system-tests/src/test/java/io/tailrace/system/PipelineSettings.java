@@ -1,17 +1,14 @@
 package io.tailrace.system;
 
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.testkit.Stack;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Builds a test configuration from dotted key paths, as an object for parts in this JVM or as YAML for child JVMs. Not
@@ -99,9 +96,7 @@ final class PipelineSettings {
     }
 
     TailraceConfig config() {
-        return ConfigReader.read(tree(), Map.of(), EmptyEnvironment.INSTANCE).match(read -> read, problems -> {
-            throw new IllegalStateException("Invalid test configuration: " + problems);
-        });
+        return ConfigReader.readOrThrow(tree());
     }
 
     /** Returns the configuration as flow-style YAML with double-quoted strings. */
@@ -140,20 +135,5 @@ final class PipelineSettings {
                             ", ", list.stream().map(PipelineSettings::yaml).toList()) + "]";
         }
         return "\"" + node.toString().replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
-    }
-
-    /** Test configurations resolve no variables or files. */
-    private enum EmptyEnvironment implements Surroundings {
-        INSTANCE;
-
-        @Override
-        public Optional<String> variable(String name) {
-            return Optional.empty();
-        }
-
-        @Override
-        public String file(String path) throws IOException {
-            throw new IOException(path);
-        }
     }
 }

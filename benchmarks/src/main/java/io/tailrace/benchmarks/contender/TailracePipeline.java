@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.Directories;
 import io.tailrace.embedded.harness.ConfigTree;
@@ -17,7 +16,6 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.router.OutboxRouter;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -26,7 +24,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -111,22 +108,7 @@ final class TailracePipeline implements ContenderPipeline {
     }
 
     private TailraceConfig config() {
-        return ConfigReader.read(file.root(), Map.of(), new EmptyEnvironment()).match(config -> config, problems -> {
-            throw new IllegalStateException("invalid benchmark configuration: " + problems);
-        });
-    }
-
-    private static final class EmptyEnvironment implements Surroundings {
-
-        @Override
-        public Optional<String> variable(String name) {
-            return Optional.empty();
-        }
-
-        @Override
-        public String file(String path) throws IOException {
-            throw new IOException("the benchmark configuration cannot refer to files");
-        }
+        return ConfigReader.readOrThrow(file.root());
     }
 
     private static final class ReminderHandler implements CommandHandler {

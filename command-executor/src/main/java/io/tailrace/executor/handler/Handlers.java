@@ -86,7 +86,7 @@ public final class Handlers {
         }
         return RowName.command(commandName)
                 .name()
-                .flatMap(name -> byBaseName.getOrDefault(baseName(name), List.of()).stream()
+                .flatMap(name -> byBaseName.getOrDefault(name.unversioned(), List.of()).stream()
                         .filter(each -> each.versions().contains(versionOf(name)))
                         .map(Ranged::handler)
                         .findFirst());
@@ -126,10 +126,6 @@ public final class Handlers {
     /** Returns the application's payload mapper, if one was set. */
     public Optional<ObjectMapper> objectMapper() {
         return Optional.ofNullable(mapper);
-    }
-
-    private static String baseName(RowName name) {
-        return String.join(".", name.segments());
     }
 
     private static int versionOf(RowName name) {
@@ -251,7 +247,7 @@ public final class Handlers {
             if (other != null) {
                 throw duplicateHandler(other, handler, name.text());
             }
-            for (Ranged versioned : byBaseName.getOrDefault(baseName(name), List.of())) {
+            for (Ranged versioned : byBaseName.getOrDefault(name.unversioned(), List.of())) {
                 if (versioned.versions().contains(versionOf(name))) {
                     throw duplicateHandler(versioned.handler(), handler, name.text());
                 }
@@ -268,7 +264,7 @@ public final class Handlers {
             }
             byName.forEach((text, other) -> {
                 RowName exact = parseName(text, other);
-                if (baseName(exact).equals(name.text()) && versions.contains(versionOf(exact))) {
+                if (exact.unversioned().equals(name.text()) && versions.contains(versionOf(exact))) {
                     throw duplicateHandler(other, handler, text);
                 }
             });

@@ -37,25 +37,27 @@ public sealed interface Result {
     }
 
     /** Applies the function that matches this result's type. */
-    <T> T match(
+    default <T> T match(
             Function<Success, T> success,
             Function<Failure, T> failure,
             Function<Unavailable, T> unavailable,
-            Function<Snooze, T> snooze);
+            Function<Snooze, T> snooze) {
+        if (this instanceof Success result) {
+            return success.apply(result);
+        }
+        if (this instanceof Failure result) {
+            return failure.apply(result);
+        }
+        if (this instanceof Unavailable result) {
+            return unavailable.apply(result);
+        }
+        return snooze.apply((Snooze) this);
+    }
 
     /** The handler succeeded. */
     record Success() implements Result {
 
         private static final Success INSTANCE = new Success();
-
-        @Override
-        public <T> T match(
-                Function<Success, T> success,
-                Function<Failure, T> failure,
-                Function<Unavailable, T> unavailable,
-                Function<Snooze, T> snooze) {
-            return success.apply(this);
-        }
     }
 
     /**
@@ -68,15 +70,6 @@ public sealed interface Result {
 
         public Failure {
             Objects.requireNonNull(reason, "reason");
-        }
-
-        @Override
-        public <T> T match(
-                Function<Success, T> success,
-                Function<Failure, T> failure,
-                Function<Unavailable, T> unavailable,
-                Function<Snooze, T> snooze) {
-            return failure.apply(this);
         }
     }
 
@@ -95,15 +88,6 @@ public sealed interface Result {
                         "retryAfter must be 0 to " + LONGEST_SNOOZE + ", is " + retryAfter + " for " + dependency);
             }
         }
-
-        @Override
-        public <T> T match(
-                Function<Success, T> success,
-                Function<Failure, T> failure,
-                Function<Unavailable, T> unavailable,
-                Function<Snooze, T> snooze) {
-            return unavailable.apply(this);
-        }
     }
 
     /**
@@ -116,15 +100,6 @@ public sealed interface Result {
 
         public Snooze {
             Objects.requireNonNull(until, "until");
-        }
-
-        @Override
-        public <T> T match(
-                Function<Success, T> success,
-                Function<Failure, T> failure,
-                Function<Unavailable, T> unavailable,
-                Function<Snooze, T> snooze) {
-            return snooze.apply(this);
         }
     }
 }

@@ -4,12 +4,14 @@ import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -37,6 +39,17 @@ public final class ConfigReader {
         Value<TailraceConfig> config = readConfig(root);
         List<Problem> problems = report.problems();
         return problems.isEmpty() ? new Valid(config.get()) : new Invalid(problems);
+    }
+
+    /**
+     * Reads a configuration that was built in code. Placeholders find no variables or files.
+     *
+     * @throws IllegalStateException if the configuration is invalid
+     */
+    public static TailraceConfig readOrThrow(Map<String, ?> tree) {
+        return read(tree, Map.of(), new EmptyEnvironment()).match(config -> config, problems -> {
+            throw new IllegalStateException("invalid configuration: " + problems);
+        });
     }
 
     private static Value<TailraceConfig> readConfig(ConfigSection root) {
@@ -229,6 +242,18 @@ public final class ConfigReader {
     public sealed interface Outcome {
         /** Applies the first function to a valid configuration, or the second to the problems. */
         <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused);
+    }
+
+    private static final class EmptyEnvironment implements Surroundings {
+        @Override
+        public Optional<String> variable(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public String file(String path) throws IOException {
+            throw new IOException("a configuration built in code cannot refer to files");
+        }
     }
 
     private record Valid(TailraceConfig readConfig) implements Outcome {

@@ -146,9 +146,6 @@ public record ExecutorConfig(
     }
 
     private static String withoutVersion(String commandName) {
-        return RowName.command(commandName)
-                .name()
-                .map(name -> String.join(".", name.segments()))
-                .orElse(commandName);
+        return RowName.command(commandName).name().map(RowName::unversioned).orElse(commandName);
     }
 }

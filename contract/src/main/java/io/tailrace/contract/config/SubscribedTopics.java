@@ -23,8 +23,6 @@ public final class SubscribedTopics {
     /** Matches the value of a placeholder that is not known in advance. */
     private static final String ANY_NAME = "[a-zA-Z0-9._-]+";
 
-    private static final String WILDCARD_SUFFIX = ".*";
-
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(context|name|version)}");
 
     private final Topics topics;
@@ -130,21 +128,14 @@ public final class SubscribedTopics {
 
     /** Whether {@code wide} matches every event that {@code narrow} matches. */
     private static boolean covers(String wide, String narrow) {
-        if (wide.equals(RoutePattern.ALL) || wide.equals(narrow)) {
+        if (new RoutePattern(wide).includes(narrow)) {
             return true;
         }
-        if (narrow.equals(RoutePattern.ALL)) {
-            return false;
-        }
-        if (wide.endsWith(WILDCARD_SUFFIX)) {
-            return narrow.startsWith(wide.substring(0, wide.length() - 1));
-        }
         // An unversioned name matches all its versions.
-        return !narrow.endsWith(WILDCARD_SUFFIX)
-                && RowName.event(narrow)
-                        .name()
-                        .filter(name -> String.join(".", name.segments()).equals(wide))
-                        .isPresent();
+        return new RoutePattern(narrow)
+                .exactName()
+                .filter(name -> name.unversioned().equals(wide))
+                .isPresent();
     }
 
     private static String toRegex(String template, String eventPattern) {
@@ -152,9 +143,7 @@ public final class SubscribedTopics {
         String context = eventPattern.equals(RoutePattern.ALL)
                 ? ANY_NAME
                 : Pattern.quote(eventPattern.split("\\.", 2)[0]);
-        String name = exactName
-                .map(each -> Pattern.quote(String.join(".", each.segments())))
-                .orElse(ANY_NAME);
+        String name = exactName.map(each -> Pattern.quote(each.unversioned())).orElse(ANY_NAME);
         String version = exactName
                 .filter(each -> each.suffixVersion().isPresent())
                 .map(each -> Integer.toString(each.suffixVersion().getAsInt()))

@@ -44,6 +44,11 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         return parse(text, 1);
     }
 
+    /** Returns the name without its version suffix. */
+    public String unversioned() {
+        return String.join(".", segments);
+    }
+
     /** Returns the first segment, which selects the topic of the default route. */
     public String context() {
         return segments.get(0);

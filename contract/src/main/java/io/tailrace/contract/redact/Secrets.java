@@ -52,23 +52,14 @@ public final class Secrets {
     }
 
     private static SecretPaths matchingPaths(Map<String, SecretPaths> rules, RowName.Verdict parsed) {
-        String unversioned = parsed.match(name -> String.join(".", name.segments()), problem -> "");
+        String unversioned = parsed.match(RowName::unversioned, problem -> "");
         SecretPaths all = SecretPaths.NONE;
         for (Map.Entry<String, SecretPaths> rule : rules.entrySet()) {
-            if (unversioned.isEmpty() || matches(rule.getKey(), unversioned)) {
+            if (unversioned.isEmpty() || new RoutePattern(rule.getKey()).includes(unversioned)) {
                 all = all.merge(rule.getValue());
             }
         }
         return all;
-    }
-
-    private static boolean matches(String pattern, String unversioned) {
-        if (pattern.equals(RoutePattern.ALL)) {
-            return true;
-        }
-        return pattern.endsWith(WILDCARD_SUFFIX)
-                ? unversioned.startsWith(pattern.substring(0, pattern.length() - 1))
-                : unversioned.equals(pattern);
     }
 
     private static Map<String, SecretPaths> union(Map<String, SecretPaths> first, Map<String, SecretPaths> second) {
@@ -90,10 +81,8 @@ public final class Secrets {
         }
         boolean isPrefix = pattern.endsWith(WILDCARD_SUFFIX);
         String base = isPrefix ? pattern.substring(0, pattern.length() - WILDCARD_SUFFIX.length()) : pattern;
-        return RowName.command(base)
-                .match(name -> String.join(".", name.segments()) + (isPrefix ? WILDCARD_SUFFIX : ""), problem -> {
-                    throw new IllegalArgumentException(
-                            "'%s' is not a valid name pattern: %s".formatted(pattern, problem));
-                });
+        return RowName.command(base).match(name -> name.unversioned() + (isPrefix ? WILDCARD_SUFFIX : ""), problem -> {
+            throw new IllegalArgumentException("'%s' is not a valid name pattern: %s".formatted(pattern, problem));
+        });
     }
 }

@@ -23,9 +23,8 @@ public record RoutePattern(String text) {
 
     /** Returns all patterns that match an event, most specific first. */
     public static List<String> matching(RowName name, int version) {
-        List<String> segments = name.segments();
-        String unversioned = String.join(".", segments);
-        List<String> patterns = new ArrayList<>(segments.size() + 2);
+        String unversioned = name.unversioned();
+        List<String> patterns = new ArrayList<>(name.segments().size() + 2);
         patterns.add(unversioned + ".v" + version);
         patterns.add(unversioned);
         int end = unversioned.lastIndexOf('.');
@@ -64,6 +63,13 @@ public record RoutePattern(String text) {
         return isPrefix() || text.equals(ALL)
                 ? Optional.empty()
                 : RowName.event(text).name();
+    }
+
+    /** Whether this pattern equals the given name or pattern, or its wildcard includes it. Compares only the text. */
+    public boolean includes(String other) {
+        return text.equals(ALL)
+                || text.equals(other)
+                || (isPrefix() && other.startsWith(text.substring(0, text.length() - 1)));
     }
 
     private boolean isPrefix() {

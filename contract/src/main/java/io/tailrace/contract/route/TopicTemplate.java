@@ -17,7 +17,7 @@ public record TopicTemplate(String text) {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{[^{}]*}");
 
     public String expand(RowName name, int version) {
-        return expand(name.context(), String.join(".", name.segments()), Integer.toString(version));
+        return expand(name.context(), name.unversioned(), Integer.toString(version));
     }
 
     /**

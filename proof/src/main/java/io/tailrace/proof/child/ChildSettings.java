@@ -1,14 +1,11 @@
 package io.tailrace.proof.child;
 
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.harness.ConfigTree;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -49,9 +46,7 @@ public record ChildSettings(int postgresPort, String bootstrapServers, int maxBa
     }
 
     static TailraceConfig read(ConfigTree file) {
-        return ConfigReader.read(file.root(), Map.of(), new EmptyEnvironment()).match(config -> config, problems -> {
-            throw new IllegalStateException("invalid proof configuration: " + problems);
-        });
+        return ConfigReader.readOrThrow(file.root());
     }
 
     /** Returns these settings as command-line arguments, followed by the given ones. */
@@ -63,18 +58,5 @@ public record ChildSettings(int postgresPort, String bootstrapServers, int maxBa
 
     static ChildSettings parse(String[] arguments) {
         return new ChildSettings(Integer.parseInt(arguments[0]), arguments[1], Integer.parseInt(arguments[2]));
-    }
-
-    private static final class EmptyEnvironment implements Surroundings {
-
-        @Override
-        public Optional<String> variable(String name) {
-            return Optional.empty();
-        }
-
-        @Override
-        public String file(String path) throws IOException {
-            throw new IOException("the proof configuration cannot refer to files");
-        }
     }
 }
