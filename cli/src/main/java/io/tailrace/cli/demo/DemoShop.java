@@ -4,8 +4,8 @@ import io.tailrace.client.Command;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.Daemons;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
@@ -111,12 +111,11 @@ final class DemoShop {
         }
 
         private void insertOrder(Connection connection, String customer, int sequence) throws SQLException {
-            try (PreparedStatement statement =
-                    connection.prepareStatement("INSERT INTO shop.orders (id, customer) VALUES (?, ?)")) {
-                statement.setString(1, customer + "/" + sequence);
-                statement.setString(2, customer);
-                statement.executeUpdate();
-            }
+            Sql.run(
+                    connection,
+                    "INSERT INTO shop.orders (id, customer) VALUES (?, ?)",
+                    customer + "/" + sequence,
+                    customer);
         }
 
         private void writeAndRollBackToSavepoint(Connection connection, String customer, int sequence)

@@ -1,19 +1,16 @@
 package io.tailrace.cli.demo;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.embedded.harness.SqlRunner;
 import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Creates the demo shop's tables, and queries them and Tailrace's tables with plain JDBC. */
-record ShopDatabase(SourceConfig source) {
+/** Creates the demo shop's tables, and queries them and Tailrace's tables. */
+record ShopDatabase(SqlRunner runner) {
 
     private static final String TABLES = """
             CREATE SCHEMA shop;
@@ -28,16 +25,20 @@ record ShopDatabase(SourceConfig source) {
     /** The row that a handler inserts when it runs a command. */
     record Effect(UUID commandId, String name, String customer, int sequence) {}
 
+    ShopDatabase(SourceConfig source) {
+        this(new SqlRunner(source.jdbcUrl() + "&user=" + source.user()));
+    }
+
     Connection connect() throws SQLException {
-        return DriverManager.getConnection(source.jdbcUrl(), source.user(), "");
+        return runner.connect();
     }
 
     void create() throws SQLException {
-        execute(TABLES);
+        runner.execute(TABLES);
     }
 
     void switchOn(String name) throws SQLException {
-        execute("UPDATE shop.switches SET is_on = true WHERE name = '" + name + "'");
+        runner.execute("UPDATE shop.switches SET is_on = true WHERE name = '" + name + "'");
     }
 
     Set<UUID> eventIds() throws SQLException {
@@ -49,16 +50,16 @@ record ShopDatabase(SourceConfig source) {
     }
 
     long countOrders() throws SQLException {
-        return queryLong("SELECT count(*) FROM shop.orders");
+        return runner.number("SELECT count(*) FROM shop.orders");
     }
 
     long countPendingCommands() throws SQLException {
-        return queryLong("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
+        return runner.number("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
     }
 
     /** Returns the effects in insertion order. */
     List<Effect> effects() throws SQLException {
-        return query(
+        return runner.list(
                 "SELECT command_id, name, customer, n FROM shop.effects ORDER BY done",
                 row -> new Effect(row.getObject(1, UUID.class), row.getString(2), row.getString(3), row.getInt(4)));
     }
@@ -71,37 +72,10 @@ record ShopDatabase(SourceConfig source) {
                               split_part(last_error, chr(10), 1))
                 FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD') ORDER BY run_at
                 """;
-        return query(sql + "LIMIT " + limit, row -> row.getString(1));
+        return runner.list(sql + "LIMIT " + limit, row -> row.getString(1));
     }
 
     private Set<UUID> queryIds(String sql) throws SQLException {
-        return new HashSet<>(query(sql, row -> row.getObject(1, UUID.class)));
-    }
-
-    private long queryLong(String sql) throws SQLException {
-        return query(sql, row -> row.getLong(1)).get(0);
-    }
-
-    private interface RowReader<T> {
-        T read(ResultSet row) throws SQLException;
-    }
-
-    private <T> List<T> query(String sql, RowReader<T> reader) throws SQLException {
-        List<T> all = new ArrayList<>();
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(sql)) {
-            while (rows.next()) {
-                all.add(reader.read(rows));
-            }
-        }
-        return all;
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
+        return new HashSet<>(runner.list(sql, row -> row.getObject(1, UUID.class)));
     }
 }

@@ -5,8 +5,7 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
+import io.tailrace.postgres.Sql;
 import java.sql.SQLException;
 import java.util.Set;
 
@@ -28,14 +27,13 @@ final class ShopHandlers {
     }
 
     private static void insertEffect(CommandContext command, OrderPayload order) throws SQLException {
-        try (PreparedStatement statement = command.connection()
-                .prepareStatement("INSERT INTO shop.effects (command_id, name, customer, n) VALUES (?, ?, ?, ?)")) {
-            statement.setObject(1, command.id());
-            statement.setString(2, command.name());
-            statement.setString(3, command.orderingKey().orElse(""));
-            statement.setInt(4, order.n());
-            statement.executeUpdate();
-        }
+        Sql.run(
+                command.connection(),
+                "INSERT INTO shop.effects (command_id, name, customer, n) VALUES (?, ?, ?, ?)",
+                command.id(),
+                command.name(),
+                command.orderingKey().orElse(""),
+                order.n());
     }
 
     private static final class ChargeCard implements CommandHandler {
@@ -83,15 +81,12 @@ final class ShopHandlers {
         @Override
         public Result handle(CommandContext command) throws Exception {
             insertEffect(command, command.payloadAs(OrderPayload.class));
-            try (PreparedStatement statement =
-                    command.connection().prepareStatement("SELECT is_on FROM shop.switches WHERE name = ?")) {
-                statement.setString(1, DemoScenario.CARRIER);
-                try (ResultSet row = statement.executeQuery()) {
-                    return row.next() && row.getBoolean(1)
-                            ? Result.success()
-                            : Result.rejected("the carrier is switched off");
-                }
-            }
+            return Sql.isTrue(
+                            command.connection(),
+                            "SELECT is_on FROM shop.switches WHERE name = ?",
+                            DemoScenario.CARRIER)
+                    ? Result.success()
+                    : Result.rejected("the carrier is switched off");
         }
     }
 }

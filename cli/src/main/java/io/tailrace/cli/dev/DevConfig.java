@@ -5,6 +5,7 @@ import io.tailrace.cli.config.InvalidConfigException;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Ownership;
@@ -16,9 +17,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
@@ -69,15 +67,9 @@ public final class DevConfig {
     }
 
     private static boolean databaseExists(EmbeddedStack stack, String database) throws SQLException {
-        try (Connection connection =
-                        DriverManager.getConnection(stack.postgres().jdbcUrl());
-                PreparedStatement statement =
-                        connection.prepareStatement("SELECT FROM pg_database WHERE datname = ?")) {
-            statement.setString(1, database);
-            try (ResultSet rows = statement.executeQuery()) {
-                return rows.next();
-            }
-        }
+        return new SqlRunner(stack.postgres().jdbcUrl())
+                .texts("SELECT datname FROM pg_database")
+                .contains(database);
     }
 
     private static String initialYaml(int postgres, int kafka, int http, String state) {

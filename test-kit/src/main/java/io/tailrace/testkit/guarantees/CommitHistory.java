@@ -1,9 +1,8 @@
 package io.tailrace.testkit.guarantees;
 
+import io.tailrace.embedded.harness.SqlRunner;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -43,12 +42,7 @@ public final class CommitHistory {
     /** Reads the rows from a query that returns id and key, in commit order. */
     public static CommitHistory of(Connection connection, String query) throws SQLException {
         CommitHistory history = new CommitHistory();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(query)) {
-            while (rows.next()) {
-                history.add(new Row(rows.getString(1), rows.getString(2)));
-            }
-        }
+        SqlRunner.forEach(connection, query, row -> new Row(row.getString(1), row.getString(2)), history::add);
         return history;
     }
 
