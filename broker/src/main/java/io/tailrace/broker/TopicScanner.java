@@ -30,7 +30,7 @@ final class TopicScanner implements AutoCloseable {
     private final KafkaConsumer<byte[], byte[]> consumer;
 
     /** Creates a {@code read_committed} consumer, unless the overrides set another isolation level. */
-    public TopicScanner(KafkaConfig kafka, Map<String, Object> overrides) {
+    TopicScanner(KafkaConfig kafka, Map<String, Object> overrides) {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         // The consumer prefetches, and close() waits for the pending fetch.
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
@@ -44,7 +44,7 @@ final class TopicScanner implements AutoCloseable {
     }
 
     /** @throws UnknownTopicOrPartitionException if the topic is missing */
-    public List<TopicPartition> partitions(String topic) {
+    List<TopicPartition> partitions(String topic) {
         List<PartitionInfo> found = consumer.partitionsFor(topic);
         if (found.isEmpty()) {
             throw new UnknownTopicOrPartitionException("topic " + topic + " is missing");
@@ -59,16 +59,16 @@ final class TopicScanner implements AutoCloseable {
     }
 
     /** Returns the offset at which the last read ended. */
-    public long position(TopicPartition partition) {
+    long position(TopicPartition partition) {
         return consumer.position(partition);
     }
 
-    public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
+    Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
         return consumer.beginningOffsets(partitions);
     }
 
     /** Returns the last stable offsets, or the high watermarks when reading uncommitted records. */
-    public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+    Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return consumer.endOffsets(partitions);
     }
 
@@ -84,7 +84,7 @@ final class TopicScanner implements AutoCloseable {
      *
      * @throws TimeoutException if no record arrives within the timeout before an end is reached
      */
-    public void read(
+    void read(
             Map<TopicPartition, Long> from,
             Map<TopicPartition, Long> ends,
             Duration timeout,

@@ -26,7 +26,7 @@ final class StoredHeaders {
      *
      * @return empty if the JSON cannot be parsed
      */
-    public static Optional<Headers> read(@Nullable String json) {
+    static Optional<Headers> read(@Nullable String json) {
         Headers.Builder headers = Headers.builder();
         Set<String> seen = new HashSet<>();
         if (json == null) {

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The step that the engine has reached when a fault is injected, as reported by the engine. */
-enum KillPoint {
+public enum KillPoint {
     /** A batch is read, and its Kafka transaction has not started. */
     BEFORE_SEND(PublishStep.BEFORE_SEND),
     /** The batch is sent, and the transaction is still open. */

@@ -35,10 +35,10 @@ final class BenchmarkTopics implements AutoCloseable {
     }
 
     /** The numbers of distinct rows and of duplicates in a topic. */
-    public record TopicCounts(int distinct, int repeated) {}
+    record TopicCounts(int distinct, int repeated) {}
 
     /** Deletes all consumer groups and all topics except {@code kept}, then creates {@code topics}. */
-    public void reset(Set<String> kept, List<String> topics) throws Exception {
+    void reset(Set<String> kept, List<String> topics) throws Exception {
         removeGroups();
         admin.deleteTopics(topicsExcept(kept)).all().get();
         if (!Wait.until(TIMEOUT, 50, () -> topicsExcept(kept).isEmpty())) {
@@ -52,7 +52,7 @@ final class BenchmarkTopics implements AutoCloseable {
     }
 
     /** Counts a topic's committed records, which must be rows 0 to {@code wanted} - 1. */
-    public TopicCounts read(String topic, int wanted) {
+    TopicCounts read(String topic, int wanted) {
         BitSet seen = new BitSet(wanted);
         AtomicInteger records = new AtomicInteger();
         try (TopicScan scan = scan(topic)) {

@@ -25,7 +25,7 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot) {
      *
      * @throws StartRefused if the position cannot be parsed
      */
-    public Optional<WalPosition> readLast() {
+    Optional<WalPosition> readLast() {
 
         Optional<CompactedTopicReader.LatestRecord> live =
                 new CompactedTopicReader(kafka, topic).read(Bytes.utf8(slot), READ_TIMEOUT);

@@ -26,7 +26,7 @@ final class EngineProgress {
 
     private final String slot;
 
-    public EngineProgress(String slot) {
+    EngineProgress(String slot) {
         this.slot = Objects.requireNonNull(slot);
     }
 
@@ -35,14 +35,14 @@ final class EngineProgress {
      *
      * @param xmin the 32-bit xmin of a snapshot; all older transactions had ended
      */
-    public record ReadHorizon(long xmin) {}
+    record ReadHorizon(long xmin) {}
 
     /**
      * Waits until the engine has read everything committed before this call.
      *
      * @return empty on timeout or shutdown, or if the slot does not exist
      */
-    public Optional<ReadHorizon> awaitConfirmed(Connection connection, Duration timeout, StoppableSleep sleeper)
+    Optional<ReadHorizon> awaitConfirmed(Connection connection, Duration timeout, StoppableSleep sleeper)
             throws SQLException {
         record WalSnapshot(long xmin, String lsn) {}
         WalSnapshot now = Sql.one(connection, SELECT_HORIZON, row -> new WalSnapshot(row.getLong(1), row.getString(2)));
@@ -59,7 +59,7 @@ final class EngineProgress {
      * Like {@link #awaitConfirmed}, for rows that a recovery may need. A slot created during the wait starts beyond the position
      * although no engine has read it, so the slot must confirm a second position.
      */
-    public Optional<ReadHorizon> awaitConfirmedTwice(Connection connection, Duration timeout, StoppableSleep sleeper)
+    Optional<ReadHorizon> awaitConfirmedTwice(Connection connection, Duration timeout, StoppableSleep sleeper)
             throws SQLException {
         Optional<ReadHorizon> first = awaitConfirmed(connection, timeout, sleeper);
         if (first.isEmpty()) {

@@ -14,12 +14,12 @@ final class PurgeLock {
 
     private final String name;
 
-    public PurgeLock(TableNames tables) {
+    PurgeLock(TableNames tables) {
         this.name = "tailrace clean-up of " + tables.schema();
     }
 
     @FunctionalInterface
-    public interface LockedWork<T> {
+    interface LockedWork<T> {
         T run() throws SQLException;
     }
 
@@ -29,7 +29,7 @@ final class PurgeLock {
      * @param connection in auto-commit mode; the work must use this connection
      * @return empty on timeout or shutdown
      */
-    public <T> Optional<T> withLock(Connection connection, Duration timeout, StoppableSleep sleeper, LockedWork<T> work)
+    <T> Optional<T> withLock(Connection connection, Duration timeout, StoppableSleep sleeper, LockedWork<T> work)
             throws SQLException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!AdvisoryLocks.tryLock(connection, name)) {

@@ -19,7 +19,7 @@ public final class LaneCodec {
 
     private LaneCodec() {}
 
-    public static Bytes lane(Lane lane) {
+    static Bytes lane(Lane lane) {
         return new ByteWriter(48)
                 .writeByte(LANE_FORMAT_VERSION)
                 .writeVarlong(lane.head().packed())
@@ -33,7 +33,7 @@ public final class LaneCodec {
                 .toBytes();
     }
 
-    public static Lane lane(Bytes bytes) {
+    static Lane lane(Bytes bytes) {
         ByteReader in = new ByteReader(bytes).readVersion(LANE_FORMAT_VERSION, "a lane");
         Place head = Place.unpacked(in.readVarlong());
         boolean open = in.readByte() == 1;

@@ -15,7 +15,7 @@ import java.util.UUID;
 final class CaptureChecker {
 
     /** Whether a record carries a row or its cancellation. */
-    public enum RecordType {
+    enum RecordType {
         ROW,
         CANCELLATION
     }
@@ -32,7 +32,7 @@ final class CaptureChecker {
     private long phantoms;
     private long orderViolations;
 
-    public void addCommitted(UUID id, RecordType type) {
+    void addCommitted(UUID id, RecordType type) {
         RowId row = RowId.of(id).orElseThrow(() -> new IllegalStateException("no writer wrote row " + id));
         bits(committed, row, type).set(row.number());
         committedCount++;
@@ -44,7 +44,7 @@ final class CaptureChecker {
      * @param key the topic and ordering key, within which order is checked
      * @param location the record's location, for examples
      */
-    public void addRecord(String id, RecordType type, String key, String location) {
+    void addRecord(String id, RecordType type, String key, String location) {
         read++;
         Optional<RowId> parsed = parse(id);
         if (parsed.isEmpty()
@@ -65,7 +65,7 @@ final class CaptureChecker {
         checkOrder(row, type, key, location);
     }
 
-    public CaptureCounts counts() {
+    CaptureCounts counts() {
         long missing = 0;
         for (Map.Entry<Series, BitSet> each : committed.entrySet()) {
             BitSet unread = (BitSet) each.getValue().clone();
