@@ -40,6 +40,11 @@ final class FailureMessages {
         if (!"42501".equals(e.getSQLState())) {
             return "the database: " + e.getMessage();
         }
+        if (String.valueOf(e.getMessage()).contains("pg_logical_emit_message")) {
+            return ("The engine cannot write heartbeats: %s. As a superuser in database %s, run: GRANT EXECUTE ON FUNCTION "
+                            + "pg_logical_emit_message(boolean, text, text, boolean) TO %s. Before PostgreSQL 17, omit the last boolean")
+                    .formatted(e.getMessage(), source.database(), TableNames.quoted(source.user()));
+        }
         return ("The database %s at %s:%d refuses user %s: %s. As an administrator, grant the missing privileges: GRANT "
                         + "USAGE ON SCHEMA %7$s TO %6$s; GRANT SELECT, UPDATE ON %8$s TO %6$s")
                 .formatted(

@@ -1,6 +1,7 @@
 package io.tailrace.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -31,6 +32,8 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the detection and recovery of gaps that neither the slot nor the row timestamps reveal. */
 @RealParts
@@ -188,6 +191,60 @@ class GapTest {
                     .until(() ->
                             topics.lastPosition(ids).orElseThrow().history().openSinceMs() > first);
         }
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @ValueSource(strings = {"lost position", "recreated topic", "interrupted recovery"})
+    void unreadMessagesSurviveWithoutUsablePosition(String cause, Stack stack) throws Exception {
+        TailraceConfig config = setUpExpiredRecord(stack);
+        switch (cause) {
+            case "lost position" -> RefusalTest.deletePosition(stack);
+            case "recreated topic" ->
+                rewritePosition(
+                        config, last -> last.withResourceIds(new WalPosition.ResourceIds("", "deleted", "", "", "")));
+            default -> stack.execute("UPDATE tailrace.source SET refusal = 'A recovery was interrupted'");
+        }
+        String id = EngineFixture.query(stack, "SELECT tailrace.emit('a.meanwhile')");
+
+        assertThatThrownBy(() -> recover(config, RecoveryMode.FROM_TABLE)).hasMessageContaining("--accept-gap");
+        RecoveryReport report = recover(config, RecoveryMode.ACCEPT_GAP);
+
+        assertThat(report.notes()).anyMatch(note -> note.contains("published twice"));
+        try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
+            assertThat(EngineFixture.header(fixture.awaitRecord(fixture.topics.rawEvents(), id), "tailrace-seq"))
+                    .isEqualTo(cause.equals("interrupted recovery") ? "1" : "2");
+        }
+    }
+
+    @Test
+    void unreadMessagesWrittenDuringTheScanStopTheRecovery(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        EngineOperations operations = new EngineOperations(EngineFixture.config(stack));
+        RecoveryRequest request = new RecoveryRequest(RecoveryMode.FROM_TABLE, false, Optional.empty(), "operator", "");
+
+        assertThatThrownBy(() -> operations.recover(request, Clock.systemUTC(), line -> {
+                    if (line.startsWith("the raw topics hold")) {
+                        assertThatCode(() -> stack.execute("SELECT tailrace.emit('a.meanwhile')"))
+                                .doesNotThrowAnyException();
+                    }
+                }))
+                .hasMessageContaining("To keep them, run an engine");
+        assertThat(operations.refusals()).isEmpty();
+    }
+
+    @Tag("ci")
+    @Test
+    void futureEventWithoutInsertTimeIsNotPublishedAgain(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.execute(INSERT_DATED.formatted("a.future", "2999-01-01"));
+            awaitEventNames(stack, 1);
+        }
+        stack.execute("DELETE FROM tailrace.dated_event", "UPDATE tailrace.outbox SET payload = '1'");
+
+        assertThat(recover(EngineFixture.config(stack), RecoveryMode.FROM_TABLE).publishedEvents())
+                .isZero();
     }
 
     /** One event was published a month ago and updated just now, as scrubbing does. Retention has deleted its record. */

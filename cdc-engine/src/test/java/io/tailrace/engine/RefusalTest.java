@@ -183,6 +183,12 @@ class RefusalTest {
                     "GRANT SELECT, UPDATE ON \"tailrace\".\"source\" TO \"" + role + "\"");
             stack.execute(
                     "GRANT USAGE ON SCHEMA tailrace TO " + role, "GRANT SELECT, UPDATE ON tailrace.source TO " + role);
+            String function = EngineFixture.query(
+                    stack, "SELECT oid::regprocedure FROM pg_proc WHERE prosrc = 'pg_logical_emit_message_text'");
+            stack.execute("REVOKE EXECUTE ON FUNCTION " + function + " FROM PUBLIC");
+            assertRefused(stack, config(stack, role), "GRANT EXECUTE ON FUNCTION pg_logical_emit_message(");
+            stack.execute("GRANT EXECUTE ON FUNCTION " + function + " TO " + role);
+            awaitNoSessions(stack);
             try (EngineFixture fixture = new EngineFixture(stack, config(stack, role)).started()) {
                 fixture.awaitState(Health.State.READY);
             }

@@ -66,6 +66,9 @@ public final class GapRecovery {
     /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
     private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
 
+    /** SQL states: the publication is newer than a change (before PostgreSQL 18), the slot is invalid, WAL is missing. */
+    private static final List<String> UNREADABLE_SLOT = List.of("42704", "55000", "58P01");
+
     private static final String BEYOND_RETENTION =
             "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
                     + "days. A row of that period without a record may or may not have been published. Choose a limit with "
@@ -154,13 +157,13 @@ public final class GapRecovery {
 
     private RecoveryResult publishFromTables(PreflightResult assessment, SlotLease lease, RawProducer producer)
             throws SQLException {
-        if (assessment.isResumable()) {
-            refuseUnreadMessages(assessment);
-        }
+        refuseUnreadMessages(assessment);
         try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
             // It may refuse, so it comes before the slot is replaced.
             Optional<Instant> since = comparisonStart(assessment, scanner);
+            // The scan may have taken minutes.
+            refuseUnreadMessages(assessment);
             long startLsn;
             try (RecreatedSlot slot = replaceSlot(lease)) {
                 progress.accept("comparing the tables with the raw topics");
@@ -190,7 +193,14 @@ public final class GapRecovery {
             scanner.scan(assessment.resourceIds());
         }
         if (assessment.isResumable()) {
-            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null);
+            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null)
+                    .withSlotKept();
+        }
+        if (countUnreadMessages(assessment) > 0) {
+            // The position is missing or may belong to another WAL history, so the engine reads all that the slot
+            // holds.
+            long confirmedLsn = assessment.facts().slot().orElseThrow().confirmedLsn();
+            return buildResult(assessment, scanner, confirmedLsn, null).withSlotKept();
         }
         try (RecreatedSlot slot = replaceSlot(lease)) {
             return buildResult(assessment, scanner, slot.startLsn(), null);
@@ -204,7 +214,14 @@ public final class GapRecovery {
             RecoveryReport.@Nullable ComparisonSummary compared) {
         int epoch = assessment.lastPosition().map(WalPosition::epoch).orElse(scanner.highestEpoch());
         return new RecoveryResult(
-                request, config.slot(), assessment, gapTo, epoch, compared, MissingRowPublisher.PublishedCounts.NONE);
+                request,
+                config.slot(),
+                assessment,
+                gapTo,
+                epoch,
+                compared,
+                MissingRowPublisher.PublishedCounts.NONE,
+                false);
     }
 
     private static RecoveryReport.ComparisonSummary summarize(RawTopicScanner scanner, TableTopicComparison comparison)
@@ -242,9 +259,24 @@ public final class GapRecovery {
     }
 
     /** Applications may call {@code emit} whatever {@code outbox.mode} says. */
+    private long countUnreadMessages(PreflightResult assessment) throws SQLException {
+        if (assessment.facts().slot().isEmpty() || !assessment.sourceProblems().isEmpty()) {
+            return 0; // The slot is missing or invalidated.
+        }
+        try {
+            return RecreatedSlot.countUnreadMessages(
+                    connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
+        } catch (SQLException e) {
+            if (!UNREADABLE_SLOT.contains(String.valueOf(e.getSQLState()))) {
+                throw e;
+            }
+            progress.accept("the slot cannot be read, so any events of emit in it are lost: " + e.getMessage());
+            return 0;
+        }
+    }
+
     private void refuseUnreadMessages(PreflightResult assessment) throws SQLException {
-        long unread = RecreatedSlot.countUnreadMessages(
-                connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
+        long unread = countUnreadMessages(assessment);
         if (unread > 0) {
             String first = assessment.refusals().isEmpty()
                     ? ""

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a recovery, from which the new position, the audit record and the operator's report are built.
  *
- * @param gapTo the LSN at which the new slot starts
+ * @param gapTo the LSN at which the gap ends
  * @param epochBefore the raw topics' epoch before the recovery
  */
 record RecoveryResult(
@@ -27,7 +27,8 @@ record RecoveryResult(
         long gapTo,
         int epochBefore,
         RecoveryReport.@Nullable ComparisonSummary compared,
-        MissingRowPublisher.PublishedCounts published) {
+        MissingRowPublisher.PublishedCounts published,
+        boolean keepsSlot) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -40,16 +41,20 @@ record RecoveryResult(
     }
 
     RecoveryResult withPublished(MissingRowPublisher.PublishedCounts counts) {
-        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, counts);
+        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, counts, keepsSlot);
     }
 
-    private boolean keepsSlot() {
-        return request.mode() == RecoveryRequest.RecoveryMode.ACCEPT_GAP && preflight.isResumable();
+    RecoveryResult withSlotKept() {
+        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, published, true);
+    }
+
+    private boolean keepsPosition() {
+        return keepsSlot && preflight.isResumable();
     }
 
     /** The position at which the engine resumes. */
     WalPosition position() {
-        if (keepsSlot()) {
+        if (keepsPosition()) {
             return preflight.resumePosition().orElseThrow();
         }
         return WalPosition.initial(
@@ -113,7 +118,12 @@ record RecoveryResult(
                                 .formatted(comparison.commands().inProgress()));
             }
         }
-        if (keepsSlot()) {
+        if (keepsSlot && !keepsPosition()) {
+            notes.add(
+                    "the slot is kept for its events of emit: rows that were already captured after %s will be published twice"
+                            .formatted(Lsn.format(gapTo)));
+        }
+        if (keepsPosition()) {
             notes.add("the slot is kept: only rows that the publication skipped are left out");
         } else if (request.mode() == RecoveryRequest.RecoveryMode.ACCEPT_GAP) {
             notes.add(

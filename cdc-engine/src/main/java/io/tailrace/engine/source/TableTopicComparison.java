@@ -43,7 +43,8 @@ public final class TableTopicComparison implements AutoCloseable {
      * The events of one id form two groups: those in the compared period, and older ones, whose records may have
      * expired. A record is assigned to the group with its transaction id or, after a recovery, its time. Otherwise it
      * is assigned to the latest group inserted before its commit. A record that is a day older than the only group
-     * belongs to a deleted row. Within a group, records are matched to the earliest rows.
+     * belongs to a deleted row, unless the group is dated in the future: such rows are from release 0.1.0, and their
+     * insert time is unknown. Within a group, records are matched to the earliest rows.
      */
     private static final String CREATE_MISSING_EVENTS = """
             CREATE TEMPORARY TABLE tailrace_lacking_event AS
@@ -51,7 +52,9 @@ public final class TableTopicComparison implements AutoCloseable {
                 SELECT id, reached, int8range(min(xid), max(xid), '[]') AS xids,
                        numrange(floor(extract(epoch FROM min(occurred_at)) * 1000), extract(epoch FROM max(occurred_at)) * 1000, '[]') AS times,
                        bool_or(NOT isfinite(occurred_at)) AS undated,
-                       extract(epoch FROM min(inserted)) - CASE count(*) OVER (PARTITION BY id) WHEN 1 THEN 86400 ELSE 1 END AS earliest
+                       CASE WHEN count(*) OVER (PARTITION BY id) > 1 THEN extract(epoch FROM min(inserted)) - 1
+                            WHEN min(inserted) > clock_timestamp() + interval '1 minute' THEN 0
+                            ELSE extract(epoch FROM min(inserted)) - 86400 END AS earliest
                   FROM tailrace_event GROUP BY id, reached),
             counted AS (
                 SELECT DISTINCT ON (r.ord) id, g.reached
