@@ -11,10 +11,13 @@ import io.tailrace.operations.deadletter.Replay.LetterResult;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -24,6 +27,7 @@ import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +60,9 @@ final class DeadLetterTransactions {
     private final ToLongFunction<DeadLetter> payloadBytes;
     private final List<LetterResult> done = new ArrayList<>();
     private int remaining;
+
+    /** The letter ids that the first read selected. */
+    private @Nullable Set<String> selectedIds;
 
     /** For steps that write no payloads. */
     DeadLetterTransactions(TailraceConfig config, String channel, OperatorRequest request) {
@@ -122,7 +129,7 @@ final class DeadLetterTransactions {
         try {
             producer.initTransactions();
             session.start();
-            List<DeadLetter> letters = letterReader.get();
+            List<DeadLetter> letters = unfinished(letterReader.get());
             remaining = letters.size();
             while (remaining > 0) {
                 List<DeadLetter> batch = firstBatch(letters.subList(letters.size() - remaining, letters.size()));
@@ -143,6 +150,19 @@ final class DeadLetterTransactions {
         } finally {
             producer.close(Duration.ZERO);
         }
+    }
+
+    /** Limits a retry to the rest of the first selection, so that it neither exceeds a limit nor reports a letter twice. */
+    private List<DeadLetter> unfinished(List<DeadLetter> letters) {
+        if (selectedIds == null) {
+            selectedIds = letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet());
+            return letters;
+        }
+        Set<String> ids = new HashSet<>(selectedIds);
+        done.forEach(row -> ids.remove(row.letter().letterId()));
+        return letters.stream()
+                .filter(letter -> ids.contains(letter.letterId()))
+                .toList();
     }
 
     private List<DeadLetter> firstBatch(List<DeadLetter> letters) {

@@ -66,10 +66,12 @@ public final class OverdueInboxRows extends OverdueTable {
         ORIGIN_COLUMNS.put("traceparent", HeaderName.TRACEPARENT);
     }
 
-    /** Returns nothing if several events share the id, because the right one cannot be identified. */
+    /** Events may share an id. Returns nothing if several also share the name and key of the inbox row. */
     private static final String SELECT_EVENT = """
-            SELECT o.*, floor(extract(epoch FROM o.occurred_at) * 1000)::bigint AS occurred_millis FROM %1$s o
-            WHERE o.id = ? AND (SELECT count(*) FROM %1$s t WHERE t.id = o.id) = 1""";
+            SELECT * FROM (
+                SELECT o.*, floor(extract(epoch FROM o.occurred_at) * 1000)::bigint AS occurred_millis, count(*) OVER () AS matching_events
+                FROM %s o WHERE o.id = ? AND o.event_name = ? AND coalesce(o.ordering_key, '') = ?) e
+            WHERE matching_events = 1""";
 
     private record Candidate(String ctid, InboxRow mapRow) {}
 
@@ -106,7 +108,7 @@ public final class OverdueInboxRows extends OverdueTable {
                         .toList();
                 for (InboxRow row : rows) {
                     Optional<StoredEvent> captured = fromRawTopic(raw, row);
-                    writer.add(row, captured.isPresent() ? captured : fromOutbox(connection, row.id()));
+                    writer.add(row, captured.isPresent() ? captured : fromOutbox(connection, row));
                 }
                 writer.flush();
                 long dead = rows.stream().filter(InboxRow::isDead).count();
@@ -137,9 +139,15 @@ public final class OverdueInboxRows extends OverdueTable {
                 .filter(event -> event.headers().text(HeaderName.CE_ID).equals(id));
     }
 
-    private Optional<StoredEvent> fromOutbox(Connection connection, UUID id) throws SQLException {
+    private Optional<StoredEvent> fromOutbox(Connection connection, InboxRow row) throws SQLException {
         TableNames names = config.source().tables();
-        return Sql.first(connection, SELECT_EVENT.formatted(names.qualified(names.outbox())), this::mapEvent, id)
+        return Sql.first(
+                        connection,
+                        SELECT_EVENT.formatted(names.qualified(names.outbox())),
+                        this::mapEvent,
+                        row.id(),
+                        Objects.toString(row.name(), ""),
+                        Objects.toString(row.orderingKey(), ""))
                 .flatMap(event -> event);
     }
 

@@ -103,7 +103,13 @@ final class RetentionJob {
         purge(connection, RowPurger.ofCommands(tables, Optional.empty()), retention.done(), horizon, Set.of(), sleeper);
         purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper);
         // The outbox comes last: it may be partitioned, and missing privileges on a partition end the pass.
-        purge(connection, RowPurger.ofEvents(tables), retention.done(), horizon, letters, sleeper);
+        purge(
+                connection,
+                RowPurger.ofEvents(tables, config.subscriptionNames()),
+                retention.done(),
+                horizon,
+                letters,
+                sleeper);
     }
 
     private void expire(String channel) {

@@ -43,6 +43,11 @@ public final class RowPurger {
     private static final String INSERTED =
             "coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = t.id AND d.occurred_at = t.occurred_at), t.occurred_at)";
 
+    /** OFFSET 0 keeps this a lookup by primary key; a join could scan the whole inbox for each batch. */
+    private static final String NOT_PENDING = """
+            NOT EXISTS (SELECT FROM %s i WHERE i.subscription = ANY (string_to_array(?, ','))
+                AND i.event_id = t.id AND i.status = 'PENDING' OFFSET 0)""";
+
     private static final String DELETE_INSERT_TIMES = """
             DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
                 AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.id AND o.occurred_at = t.occurred_at)""";
@@ -65,7 +70,8 @@ public final class RowPurger {
     /** The number of age parameters in the condition. */
     private final int ageParameterCount;
 
-    private final Optional<String> name;
+    /** The last parameter of the condition, if it has one besides the ages. */
+    private final Optional<String> textParameter;
 
     /** Rows per DELETE; halved after a timeout. */
     private int batchSize = TableScanner.MAX_ROWS;
@@ -76,25 +82,29 @@ public final class RowPurger {
             String id,
             String condition,
             int ageParameterCount,
-            Optional<String> name) {
+            Optional<String> textParameter) {
         this.schema = TableNames.quoted(names.schema());
         this.unqualifiedName = unqualifiedName;
         this.table = names.qualified(unqualifiedName);
         this.id = id;
         this.condition = condition;
         this.ageParameterCount = ageParameterCount;
-        this.name = name;
+        this.textParameter = textParameter;
     }
 
-    /** Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. */
-    public static RowPurger ofEvents(TableNames names) {
+    /**
+     * Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. Keeps events that are pending
+     * in one of the subscriptions, because upkeep may have to dispatch them again.
+     */
+    public static RowPurger ofEvents(TableNames names, List<String> subscriptions) {
         return new RowPurger(
                 names,
                 names.outbox(),
                 "id",
-                OLDER_THAN.formatted(INSERTED.formatted(names.qualified("event_insert_time"))),
+                OLDER_THAN.formatted(INSERTED.formatted(names.qualified("event_insert_time"))) + " AND "
+                        + NOT_PENDING.formatted(names.qualified(TableNames.DELIVERY)),
                 1,
-                Optional.empty());
+                Optional.of(String.join(",", subscriptions)));
     }
 
     /**
@@ -243,7 +253,7 @@ public final class RowPurger {
     private Object[] parameters(Object first, Object second, Duration age, ReadHorizon horizon) {
         List<Object> all = new ArrayList<>(List.of(first, second));
         all.addAll(Collections.nCopies(ageParameterCount, age.toMillis()));
-        name.ifPresent(all::add);
+        textParameter.ifPresent(all::add);
         all.add(Long.toString(horizon.xmin()));
         return all.toArray();
     }

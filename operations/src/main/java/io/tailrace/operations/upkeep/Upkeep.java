@@ -174,7 +174,7 @@ public final class Upkeep implements Part {
             }
         } catch (SQLException | KafkaException | OperationFailedException e) {
             delay = handleFailure(job, delay, e);
-        } catch (RuntimeException bug) {
+        } catch (RuntimeException | Error bug) {
             LOG.error("Unexpected error in upkeep job; it will be retried: source={} job={}", source, job.text(), bug);
             delay = handleFailure(job, delay, bug);
         }
@@ -183,12 +183,26 @@ public final class Upkeep implements Part {
 
     private void runPass(Job job, Connection session) throws SQLException {
         switch (job) {
-            case RECONCILE -> {
-                for (LostRowReconciler each : reconcilers) {
-                    each.runPass(session, sleeper);
-                }
-            }
+            case RECONCILE -> reconcile(session);
             case RETENTION -> retention.runPass(session, sleeper);
+        }
+    }
+
+    /** Checks every channel, even if one fails, and then throws the first failure. */
+    private void reconcile(Connection session) throws SQLException {
+        Exception first = null;
+        for (LostRowReconciler each : reconcilers) {
+            try {
+                each.runPass(session, sleeper);
+            } catch (SQLException | RuntimeException e) {
+                first = first == null ? e : first;
+            }
+        }
+        if (first instanceof SQLException sqlError) {
+            throw sqlError;
+        }
+        if (first instanceof RuntimeException error) {
+            throw error;
         }
     }
 
@@ -197,7 +211,7 @@ public final class Upkeep implements Part {
         metrics.resetGauges();
     }
 
-    private Duration handleFailure(Job job, Duration delay, Exception error) {
+    private Duration handleFailure(Job job, Duration delay, Throwable error) {
         metrics.recordFailure(job);
         // After a retention failure the overdue gauges stay valid, as long as this instance holds the lock.
         if (job == Job.RECONCILE || !lock.isHeld()) {
@@ -215,7 +229,7 @@ public final class Upkeep implements Part {
     }
 
     /** An undefined column (42703) or table (42P01) means that the schema is older than this release. */
-    static String describe(Exception error) {
+    static String describe(Throwable error) {
         boolean isOldSchema = error instanceof SQLException sql
                 && ("42703".equals(sql.getSQLState()) || "42P01".equals(sql.getSQLState()));
         return isOldSchema ? "the schema is too old, run tailrace db migrate: " + error : error.toString();
@@ -225,7 +239,7 @@ public final class Upkeep implements Part {
      * Retries early only after transient failures. Repeating a full scan every minute would not fix a missing
      * privilege.
      */
-    static Duration retryDelay(Duration interval, Exception error) {
+    static Duration retryDelay(Duration interval, Throwable error) {
         return FailureKinds.kindOf(error).filter(TRANSIENT_FAILURES::contains).isPresent()
                 ? min(interval, RETRY_DELAY)
                 : interval;

@@ -24,9 +24,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +91,25 @@ class DeadLetterAdminTest {
         assertThat(seen).isEqualTo(inOrder);
         assertThatThrownBy(() -> deadLetters.page(Topics.EVENTS, DeadLetterFilter.ALL, Optional.of("foreign"), 3))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void retryAfterAbortedBatchKeepsTheLimit() {
+        dlq.addEvents(4, 1);
+        DeadLetterActionRecords records = new DeadLetterActionRecords(config, REQUEST);
+        AtomicInteger batches = new AtomicInteger();
+
+        Replay.ActionReport report = new DeadLetterTransactions(config, Topics.EVENTS, REQUEST, 1, letter -> 0)
+                .run(() -> deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL.withLimit(2)), batch -> {
+                    if (batches.incrementAndGet() == 2) {
+                        throw new InvalidTxnStateException("aborted");
+                    }
+                    DeadLetter letter = batch.get(0);
+                    return List.of(new DeadLetterTransactions.PlannedWrite(
+                            new Replay.LetterResult(letter, Replay.Outcome.REPLAYED), records.replay(letter)));
+                });
+
+        assertThat(report.rows()).extracting(row -> row.letter().rowId()).containsExactly("row-0", "row-1");
     }
 
     private static List<String> idsOf(DeadLetterAdmin.Page page) {

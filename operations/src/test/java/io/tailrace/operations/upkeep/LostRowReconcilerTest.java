@@ -188,8 +188,14 @@ class LostRowReconcilerTest {
                 "INSERT INTO tailrace.outbox (id, event_name, event_version, ordering_key, payload, headers, tenant_id) VALUES ('"
                         + id(0x15) + "', 'a.thing', 2, 'kept', '{ \"n\":5 }', '{\"colour\":\"red\"}', 'tenant-1')");
         tables.insertInbox("billing", 0x16, "secret", 12, "now() - interval '20 minutes'", 1_000);
-        stack.execute("INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id(0x16)
-                + "', 'a.secret', '{\"card\":null}')");
+        tables.updateInbox(0x16, "event_name = 'a.secret'");
+        String insert = "INSERT INTO tailrace.outbox (id, event_name, ordering_key) VALUES ('%s', '%s', '%s')";
+        stack.execute(insert.formatted(id(0x16), "a.secret", "secret"));
+        // Other events with the same ids.
+        stack.execute(
+                insert.formatted(id(0x12), "a.other", "k"),
+                insert.formatted(id(0x13), "a.thing", "other"),
+                insert.formatted(id(0x15), "a.other", "kept"));
         tables.insertInbox("billing", 0x14, "dead", 10, "NULL", 1_000);
         tables.updateInbox(0x14, "status = 'DEAD', reason = 'rejected', failed_at = now() - interval '20 minutes'");
         // Not dispatched: recently due, blocked, in backoff, paused, confirmed dead, another subscription.
@@ -261,7 +267,7 @@ class LostRowReconcilerTest {
     }
 
     /** Commits the offset for router and executor on all partitions of the subscription. */
-    private static void commitInboxOffsets(Stack stack, TailraceConfig config, long offset) throws Exception {
+    static void commitInboxOffsets(Stack stack, TailraceConfig config, long offset) throws Exception {
         Topics topics = config.topicNames();
         try (Admin admin = stack.admin()) {
             commit(admin, config.namespace().routerApplicationId(), offset, topics.retry("billing"));

@@ -10,6 +10,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,7 @@ class PublishedPartitionTest {
                     new EngineProgress.ReadHorizon(Long.parseLong(tables.query("SELECT pg_current_xact_id()::xid")));
             connection.createStatement().execute("SET ROLE " + role);
 
-            assertThat(RowPurger.ofEvents(TableNames.DEFAULT)
+            assertThat(RowPurger.ofEvents(TableNames.DEFAULT, List.of())
                             .delete(
                                     connection,
                                     Duration.ofDays(7),

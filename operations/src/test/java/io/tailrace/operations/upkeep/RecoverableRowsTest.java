@@ -13,6 +13,7 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,7 +41,8 @@ class RecoverableRowsTest {
                 ReadHorizon read = new EngineProgress(tables.config.slot())
                         .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
                         .orElseThrow();
-                RowPurger.ofEvents(TableNames.DEFAULT).delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER);
+                RowPurger.ofEvents(TableNames.DEFAULT, List.of())
+                        .delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER);
                 assertThat(tables.rows()).containsExactly(2);
             });
             RowPurger.deleteInsertTimes(upkeep, TableNames.DEFAULT, SLEEPER);
@@ -50,6 +52,27 @@ class RecoverableRowsTest {
                 assertThat(left.getString(1)).isEqualTo(id(2).toString());
             }
         }
+    }
+
+    @Test
+    void keepsEventsThatASubscriptionHasYetToHandle(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        tables.insertEvent(1, "8 days");
+        tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
+        tables.insertEvent(2, "8 days");
+        tables.insertCompletedInbox(2, "1 day");
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of("s", "billing"));
+        try (Connection upkeep = stack.connect();
+                TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
+            await().atMost(TIMEOUT).until(() -> {
+                ReadHorizon read = new EngineProgress(tables.config.slot())
+                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
+                        .orElseThrow();
+                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
+            });
+        }
+        assertThat(tables.query("SELECT string_agg(id::text, ',') FROM tailrace.outbox"))
+                .isEqualTo(id(1));
     }
 
     @Test

@@ -106,7 +106,7 @@ class RetentionJobTest {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute(DELETE_INSERT_TIMES);
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         Duration week = Duration.ofDays(7);
         List<Integer> left = new ArrayList<>();
         StoppableSleep twice = time -> {
@@ -130,7 +130,7 @@ class RetentionJobTest {
                 + " SELECT 'a.slow', now() - interval '8 days' FROM generate_series(1, 100)");
         stack.execute(DELETE_INSERT_TIMES);
         limitDeleteSize(30);
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config.slot()), upkeep);
             assertThat(events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), SLEEPER))
@@ -186,7 +186,9 @@ class RetentionJobTest {
         stack.execute("GRANT USAGE ON SCHEMA parted TO " + cleaner);
         stack.execute(
                 "GRANT SELECT, UPDATE, DELETE ON parted.outbox, parted.event_insert_time, parted.part_2 TO " + cleaner);
-        RowPurger events = RowPurger.ofEvents(new TableNames("parted", "outbox", "internal_command"));
+        stack.execute(
+                "CREATE TABLE parted.delivery (LIKE tailrace.delivery)", "GRANT SELECT ON parted.delivery TO PUBLIC");
+        RowPurger events = RowPurger.ofEvents(new TableNames("parted", "outbox", "internal_command"), List.of());
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config.slot()), upkeep);
             upkeep.createStatement().execute("SET ROLE " + cleaner);
@@ -248,7 +250,7 @@ class RetentionJobTest {
     /** A row can have an old timestamp and still commit late. */
     @Test
     void keepsRowsThatEngineHasNotRead() throws Exception {
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         EngineProgress engine = new EngineProgress(tables.config.slot());
         Duration week = Duration.ofDays(7);
         try (Connection upkeep = stack.connect();

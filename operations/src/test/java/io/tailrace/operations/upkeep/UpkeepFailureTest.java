@@ -1,0 +1,66 @@
+package io.tailrace.operations.upkeep;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that upkeep continues after a failure. */
+@RealParts
+class UpkeepFailureTest {
+
+    private static final Duration NEVER = Duration.ofHours(1);
+    private static final Rhythm SCHEDULE =
+            new Rhythm(Duration.ZERO, Duration.ofMillis(100), Duration.ofMinutes(15), NEVER, NEVER);
+
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+
+    @Tag("ci")
+    @Test
+    void failingChannelDoesNotStopLaterChannels(Stack stack) throws Exception {
+        TailraceConfig config = setUpOverdueEvent(stack);
+        new DeadLetterFixture(config);
+        LostRowReconcilerTest.commitInboxOffsets(stack, config, 0);
+        stack.execute("ALTER TABLE tailrace.internal_command RENAME TO moved");
+
+        runUntilSecondFailure(config, InstantSource.system());
+
+        assertThat(registry.get("tailrace.upkeep.woken.rows").counter().count()).isPositive();
+    }
+
+    @Test
+    void jobIsRetriedAfterAnError(Stack stack) throws Exception {
+        runUntilSecondFailure(setUpOverdueEvent(stack), () -> {
+            throw new StackOverflowError();
+        });
+    }
+
+    private static TailraceConfig setUpOverdueEvent(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
+        return tables.config.subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))));
+    }
+
+    private void runUntilSecondFailure(TailraceConfig config, InstantSource clock) {
+        try (Upkeep upkeep = new Upkeep(config, SCHEDULE, registry, clock)) {
+            upkeep.start();
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> registry.get("tailrace.upkeep.failures")
+                                    .tag("task", UpkeepMetrics.Job.RECONCILE.text())
+                                    .counter()
+                                    .count()
+                            >= 2);
+        }
+    }
+}
