@@ -44,7 +44,7 @@ public final class AdminCalls {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof KafkaException cause ? cause : new KafkaException(e.getCause());
         } catch (java.util.concurrent.TimeoutException late) {
-            throw new TimeoutException("no answer within " + TIMEOUT.toSeconds() + " s", late);
+            throw new TimeoutException("Kafka gave no answer within " + TIMEOUT.toSeconds() + " s", late);
         } catch (InterruptedException interrupted) {
             throw new InterruptException(interrupted);
         }

@@ -45,7 +45,7 @@ public final class CheckpointWriter implements AutoCloseable {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 new PartitionCountCheck(admin, config).requireEmpty(keyedTopics);
             } catch (StartRefused e) {
-                LOG.error("Rows are not delivered: {}", e.getMessage());
+                LOG.error("Some events or commands in Kafka are not delivered: {}", e.getMessage());
             }
         });
     }
@@ -70,7 +70,9 @@ public final class CheckpointWriter implements AutoCloseable {
             try {
                 save(config, groups);
             } catch (KafkaException | StartRefused e) {
-                LOG.info("Failed to save the offset checkpoint; the previous one is kept: {}", e.toString());
+                LOG.info(
+                        "Failed to save the backup of the consumer groups' offsets; the previous one is kept: {}",
+                        e.toString());
             }
         });
 

@@ -216,7 +216,11 @@ public record GroupOffsetInitializer(
         try {
             new OffsetCheckpoint(config, group).saveAtStart(admin);
         } catch (TopicAuthorizationException e) {
-            LOG.warn("Offsets of group {} have no checkpoint and can expire{}", group, KafkaErrors.advice(e));
+            LOG.warn(
+                    "Offsets of group {} cannot be backed up for lack of a Kafka"
+                            + " permission, so they are lost if Kafka expires them{}",
+                    group,
+                    KafkaErrors.advice(e));
         }
         return incomplete;
     }

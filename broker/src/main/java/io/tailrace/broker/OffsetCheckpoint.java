@@ -101,7 +101,10 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
         new OperationsTopic(config).write(keyPrefix(), Map.of(REREAD_KEY, format(admin, ends)));
         AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
-        LOG.info("Expired or deleted offsets are restored from their checkpoint: group={}", group);
+        LOG.info(
+                "A consumer group's offsets expired or were deleted; it continues"
+                        + " from their last backup and may read records again: group={}",
+                group);
     }
 
     /** Whether finished rows must not be purged, because the group may read their records again after a restore. */

@@ -40,7 +40,11 @@ public final class TopicGeneration {
                 return generation;
             }
             generation++;
-            LOG.warn("Topic was deleted and created again: topic={} generation={}", topic, generation);
+            LOG.warn(
+                    "Topic was deleted and created again; records not yet read"
+                            + " from the old topic are gone: topic={} generation={}",
+                    topic,
+                    generation);
         }
         operations.write("generation/", Map.of(topic, generation + " " + id));
         return generation;

@@ -142,7 +142,11 @@ final class EngineRun {
         startStream(rawProducer, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
-        LOG.info("Streaming: slot={} position={} found={}", config.slot(), from.toJson(), last.isPresent());
+        LOG.info(
+                "Streaming changes from PostgreSQL to Kafka: slot={} position={} found={}",
+                config.slot(),
+                from.toJson(),
+                last.isPresent());
     }
 
     /** Records the end of the startup, when the first row or heartbeat has been processed. */
@@ -167,7 +171,8 @@ final class EngineRun {
         try {
             if (publisher != null && !publisher.stop(min(BATCH_STOP_TIMEOUT, timeout.dividedBy(2)))) {
                 LOG.info(
-                        "The current batch did not finish in time for the stop; its transaction is aborted: slot={}",
+                        "The engine stops before its last batch is in Kafka; the batch is"
+                                + " aborted and published by the next engine that runs: slot={}",
                         config.slot());
                 closeProducer();
             }

@@ -127,7 +127,9 @@ final class StallDetector {
                     slot,
                     error.get());
         } else if (error.isEmpty() && errorLogged) {
-            LOG.info("Heartbeats are written again: slot={}", slot);
+            LOG.info(
+                    "Heartbeats are written again, so the engine can measure its lag behind the database: slot={}",
+                    slot);
         }
         errorLogged = error.isPresent();
     }

@@ -82,7 +82,7 @@ final class StandbyCheck {
                 topics.createProducer().close();
                 passed = true;
                 LOG.info(
-                        "Ready to take over: slot={} tookMs={}",
+                        "This standby engine is ready to take over if the active one stops: slot={} tookMs={}",
                         config.slot(),
                         Duration.ofNanos(System.nanoTime() - startNanos).toMillis());
                 return "";

@@ -31,7 +31,7 @@ class TakeoverTest {
             holder.awaitLine(EngineProcess.READY, EngineFixture.TIMEOUT);
             try (ChildJvm child = EngineProcess.start(stack);
                     EngineFixture standby = new EngineFixture(stack).started()) {
-                child.awaitLine("Ready to take over", EngineFixture.TIMEOUT);
+                child.awaitLine("ready to take over", EngineFixture.TIMEOUT);
                 assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 assertThat(standby.gauge("lease.held")).isZero();
                 assertThat(standby.gauge("heartbeat.age"))

@@ -68,7 +68,7 @@ class DevTest {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             assertThat(dev.output())
                     .anyMatch(line -> line.contains("Every user of this machine"))
-                    .noneMatch(line -> line.contains("Handlers: "));
+                    .noneMatch(line -> line.contains("Handlers registered"));
 
             execute("DROP PUBLICATION " + config().slot());
             insert("sales.order-placed", "{}");

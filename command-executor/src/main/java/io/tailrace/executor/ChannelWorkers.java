@@ -148,7 +148,10 @@ final class ChannelWorkers implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                LOG.warn("Failed to close {}", resource.getClass().getSimpleName(), e);
+                LOG.warn(
+                        "The executor failed to close its resource {}; shutdown continues",
+                        resource.getClass().getSimpleName(),
+                        e);
             }
         }
     }

@@ -218,7 +218,7 @@ public final class CommandExecutor implements Part {
             return;
         }
         LOG.info(
-                "Handlers: {}; source={}",
+                "Handlers registered in this executor: {}; source={}",
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         if (config.redact().scrubs()) {

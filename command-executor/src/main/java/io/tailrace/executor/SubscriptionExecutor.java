@@ -223,7 +223,7 @@ final class SubscriptionExecutor implements AutoCloseable {
             }
             return;
         }
-        LOG.info("Subscription {} reads {}", subscription.name(), all);
+        LOG.info("Subscription {} reads events from the topics {}", subscription.name(), all);
         consume(all);
         started = true;
     }

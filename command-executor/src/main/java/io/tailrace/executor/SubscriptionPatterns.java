@@ -95,7 +95,11 @@ final class SubscriptionPatterns {
     void compareWithMembers(Admin admin) {
         Role next = findRole(admin);
         if (next != current) {
-            LOG.info("The patterns of the group's other executors have changed: group={} role={}", group, next);
+            LOG.info(
+                    "The event patterns of this subscription's other executors have changed,"
+                            + " as expected during a rolling deployment: group={} role={}",
+                    group,
+                    next);
             current = next;
         }
     }

@@ -201,7 +201,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
                 throw new IllegalStateException("startup did not finish within " + START_TIMEOUT_SECONDS + " s", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IllegalStateException("interrupted", e);
+                throw new IllegalStateException("interrupted while waiting for Kafka to start", e);
             } finally {
                 Exit.resetExitProcedure();
                 Exit.resetHaltProcedure();

@@ -229,7 +229,7 @@ public final class OutboxRouter implements Part {
             try {
                 last.run();
             } catch (KafkaException e) {
-                LOG.warn("Failed to close a router resource", e);
+                LOG.warn("Failed to close a router resource; shutdown continues", e);
             }
         }
     }

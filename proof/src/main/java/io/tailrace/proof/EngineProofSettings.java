@@ -48,7 +48,8 @@ public record EngineProofSettings(
         Objects.requireNonNull(resume, "resume");
         Objects.requireNonNull(timeout, "timeout");
         if (resume == ResumeMode.STOCK && phases.stream().anyMatch(phase -> phase.fault() == Fault.ZOMBIE)) {
-            throw new IllegalArgumentException("the zombie fault needs a standby, and stock has no standby");
+            throw new IllegalArgumentException(
+                    "the zombie fault needs a standby, and unmodified Debezium (stock) has none; choose another fault");
         }
     }
 

@@ -106,7 +106,8 @@ public final class ContenderProcess implements Callable<Integer> {
         }
         long expected = Long.parseLong(line.substring(STOP.length()));
         if (!Wait.until(STOP_TIMEOUT, 10, () -> pipeline.delivered() >= expected)) {
-            throw new IllegalStateException("delivered %d rows of %d".formatted(pipeline.delivered(), expected));
+            throw new IllegalStateException("the benchmark run is incomplete: it delivered %d rows of %d"
+                    .formatted(pipeline.delivered(), expected));
         }
     }
 

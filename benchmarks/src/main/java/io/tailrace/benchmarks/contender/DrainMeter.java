@@ -39,7 +39,8 @@ final class DrainMeter {
         ResourceUsage measured = measureSince(fromNanos, before, last - first, (fromNanos - started) / 1e9);
         event.end();
         if (last > total) {
-            throw new IllegalStateException("delivered %d rows of %d".formatted(last, total));
+            throw new IllegalStateException(
+                    "the benchmark run is incomplete: it delivered %d rows of %d".formatted(last, total));
         }
         event.measured = measured.json();
         event.commit();
@@ -74,7 +75,8 @@ final class DrainMeter {
                 seen = delivered;
                 lastProgressNanos = System.nanoTime();
             } else if (System.nanoTime() - lastProgressNanos > STALL_TIMEOUT_NANOS) {
-                throw new IllegalStateException("stalled at %d of %d rows".formatted(delivered, rows));
+                throw new IllegalStateException(
+                        "the benchmark's delivery stalled at %d of %d rows".formatted(delivered, rows));
             }
             LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }

@@ -69,7 +69,8 @@ final class EventRouterPipeline extends ContenderPipeline.Threaded {
             try {
                 sent.get(i).get();
             } catch (ExecutionException e) {
-                throw new IllegalStateException("a row was not acknowledged", e.getCause());
+                throw new IllegalStateException(
+                        "Kafka did not acknowledge a row, so the benchmark run is invalid", e.getCause());
             }
             committer.markProcessed(changes.get(i));
         }

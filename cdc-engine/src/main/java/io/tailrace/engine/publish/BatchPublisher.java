@@ -114,7 +114,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             // Wrapped so that it is never one of Connect's retriable exceptions, on which Debezium drops the batch
             // permanently.
             stopped = true;
-            throw new IllegalStateException("failed to publish a batch: " + e, e);
+            throw new IllegalStateException("failed to publish a batch of rows to Kafka: " + e, e);
         } catch (Error e) {
             // The cursor may be ahead of the records that were sent.
             stopped = true;
@@ -203,7 +203,12 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         }
         pending = new PendingBatch(cursor.isResuming());
         if (finished.resuming && !cursor.isResuming()) {
-            LOG.info("Resumed: slot={} position={} skipped={}", position.slot(), position.toJson(), finished.skipped);
+            LOG.info(
+                    "Publishing has resumed after skipping the rows that were"
+                            + " already in Kafka: slot={} position={} skipped={}",
+                    position.slot(),
+                    position.toJson(),
+                    finished.skipped);
         }
         finished.oversized.forEach(this::logOversized);
         Duration duration = Duration.ofNanos(nanoTime.getAsLong() - finished.startNanos);

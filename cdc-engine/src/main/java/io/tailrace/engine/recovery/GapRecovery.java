@@ -128,7 +128,8 @@ public final class GapRecovery {
                         outcome.auditRecord(config.topicNames().operations(), clock.instant()));
                 source.clearRefusal();
                 LOG.warn(
-                        "Recovered by {}: slot={} gap={}..{} events={} commands={} position={}",
+                        "The gap between the database and Kafka was resolved by {}; the engine"
+                                + " can be started: slot={} gap={}..{} events={} commands={} position={}",
                         request.mode().text(),
                         config.slot(),
                         assessment.gapFrom(),

@@ -18,7 +18,8 @@ public final class Lsn {
     public static long parse(String text) {
         Matcher matcher = PATTERN.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("'" + text + "' is not a valid LSN");
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a valid LSN; expected a PostgreSQL WAL location such as 0/16B3748");
         }
         return Long.parseLong(matcher.group(1), 16) << 32 | Long.parseLong(matcher.group(2), 16);
     }

@@ -153,7 +153,13 @@ public final class SlotMonitor implements AutoCloseable {
                     LOG.error(
                             "Slot {} is lost: the server has removed unread WAL. Run tailrace engine check for the steps to recover",
                             slot);
-                default -> LOG.info("Slot {} is {}: retainedBytes={}", slot, lastWalStatus, current.retainedBytes());
+                default ->
+                    LOG.info(
+                            "PostgreSQL still has the WAL that replication slot"
+                                    + " {} needs; its wal_status is {}: retainedBytes={}",
+                            slot,
+                            lastWalStatus,
+                            current.retainedBytes());
             }
         }
         boolean missing = current.failover().filter(failover -> !failover).isPresent();

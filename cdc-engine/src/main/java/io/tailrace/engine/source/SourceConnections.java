@@ -86,7 +86,7 @@ public final class SourceConnections {
     }
 
     private static SQLException closingError() {
-        return new SQLException("the engine is closing", CONNECTION_FAILED);
+        return new SQLException("no database connection is opened because the engine is closing", CONNECTION_FAILED);
     }
 
     private static void abort(Connection connection) {

@@ -157,7 +157,8 @@ public final class SourceDatabase {
                 throw e;
             }
             LOG.warn(
-                    "The schema is too old to store refusals and the record limit. Run tailrace db migrate: slot={}",
+                    "The schema is too old to store why the engine refused to start,"
+                            + " and Kafka's record size limit. Run tailrace db migrate: slot={}",
                     preflight.slotName());
         }
     }

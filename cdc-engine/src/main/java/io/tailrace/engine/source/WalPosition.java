@@ -258,7 +258,10 @@ public record WalPosition(
                             json.path("publicationVersion").asText(""),
                             json.path("refusal").asText("")));
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("'" + text + "' is not a valid position", e);
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a valid record of how far the engine has read the WAL;"
+                            + " expected the JSON object that the engine stores in Kafka",
+                    e);
         }
     }
 
@@ -272,7 +275,8 @@ public record WalPosition(
     private static JsonNode required(JsonNode json, String key) {
         JsonNode value = json.get(key);
         if (value == null || !value.isValueNode() || value.isNull()) {
-            throw new IllegalArgumentException("'" + json + "' is not a valid position: missing field " + key);
+            throw new IllegalArgumentException("'" + json
+                    + "' is not a valid record of how far the engine has read the WAL: missing field " + key);
         }
         return value;
     }

@@ -90,7 +90,8 @@ final class ChangeQueue {
                 notFull.await();
             }
             if (closed) {
-                throw new InterruptedException("the change queue is closed");
+                throw new InterruptedException(
+                        "no more database changes are accepted because the engine is closing its replication stream");
             }
             if (changes.isEmpty()) {
                 firstChangeNanos = nanoTime.getAsLong();

@@ -49,7 +49,8 @@ final class DebeziumContext implements AutoCloseable {
     /** @throws IllegalStateException if that run has ended */
     static DebeziumContext byId(@Nullable Object id) {
         return Optional.ofNullable(CONTEXTS.get(String.valueOf(id)))
-                .orElseThrow(() -> new IllegalStateException("Debezium run " + id + " has ended"));
+                .orElseThrow(() -> new IllegalStateException(
+                        "Debezium run " + id + " has ended, so its connector cannot start reading the database"));
     }
 
     /** The options with which the plug-ins find this object. */
@@ -85,7 +86,7 @@ final class DebeziumContext implements AutoCloseable {
         // Checked after adding, so that a concurrent abort cannot miss the socket.
         if (aborted) {
             close(socket);
-            throw new SocketException("the Debezium run has ended");
+            throw new SocketException("the Debezium run has ended, so it can no longer read the database");
         }
         return socket;
     }

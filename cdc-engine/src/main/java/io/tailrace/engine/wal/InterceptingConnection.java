@@ -28,7 +28,8 @@ record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue,
 
     @Override
     public ReplicationStream startStreaming(WalPositionLocator walPosition) {
-        throw new IllegalStateException("streaming requires a start position");
+        throw new IllegalStateException(
+                "replication was started without a WAL position to read from; this is a bug in the engine");
     }
 
     @Override

@@ -31,7 +31,7 @@ public final class MultiSourceOption extends ConfigOption {
         }
         List<String> selected = splitList(String.join(",", names));
         if (selected.isEmpty()) {
-            throw new UsageError("--source is empty");
+            throw new UsageError("--source is empty; give the name of a configured source, or omit the option");
         }
         return selected.stream()
                 .map(name -> SingleSourceOption.findSource(name, all))

@@ -96,7 +96,8 @@ public final class ResultPrinter {
         try {
             out().println(JSON.writeValueAsString(value));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("not a tree of maps, lists and values: " + value.getClass(), e);
+            throw new IllegalStateException(
+                    "cannot print the result, which is not a tree of maps, lists and values: " + value.getClass(), e);
         }
     }
 

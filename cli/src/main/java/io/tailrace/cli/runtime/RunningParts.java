@@ -82,7 +82,7 @@ public final class RunningParts implements AutoCloseable {
         } catch (TimeoutException e) {
             LOG.error("Parts did not close within {} s and are abandoned: {}", closeTimeout.toSeconds(), open);
         } catch (ExecutionException bug) {
-            LOG.error("Failed to close the parts", bug.getCause());
+            LOG.error("Failed to close the engine, router or executor of this process during shutdown", bug.getCause());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -94,7 +94,7 @@ public final class RunningParts implements AutoCloseable {
             try {
                 part.close();
             } catch (RuntimeException e) {
-                LOG.error("part={} did not close cleanly", part.name(), e);
+                LOG.error("Shutdown continues although part={} did not close cleanly", part.name(), e);
             }
             open.remove(part.name());
         }

@@ -52,7 +52,7 @@ final class DeadLetterFilterOptions {
         List<String> all = config.channels();
         List<String> selected = channels == null ? all : ConfigOption.splitList(channels);
         if (selected.isEmpty()) {
-            throw new UsageError("--channel is empty");
+            throw new UsageError("--channel is empty; give events, commands or the name of a subscription");
         }
         for (String channel : selected) {
             if (!all.contains(channel)) {
@@ -96,7 +96,7 @@ final class DeadLetterFilterOptions {
         Set<String> rows = new HashSet<>(ConfigOption.splitList(String.join(",", ids)));
         if (!ids.isEmpty() && rows.isEmpty()) {
             // An empty id set means no filter, and would select every dead letter.
-            throw new UsageError("--id is empty");
+            throw new UsageError("--id is empty; give an id that 'tailrace dlq list' prints");
         }
         return new DeadLetterFilter(rows, checkedReason(), nonBlank(name, "--name"), Optional.ofNullable(key), limit)
                 .failedIn(windowOptions.window());
@@ -117,7 +117,7 @@ final class DeadLetterFilterOptions {
 
     private Optional<String> nonBlank(@Nullable String value, String option) {
         if (value != null && value.isBlank()) {
-            throw new UsageError(option + " is empty");
+            throw new UsageError(option + " is empty; give a value or omit the option");
         }
         return Optional.ofNullable(value).map(String::strip);
     }

@@ -32,7 +32,8 @@ public final class CommandLeases {
                 row.place().packed(),
                 token,
                 lease.toMillis())) {
-            throw new SQLException("this transaction no longer holds the claim");
+            throw new SQLException(
+                    "the command cannot be updated because this transaction no longer holds its row lock");
         }
     }
 

@@ -124,7 +124,8 @@ final class AssignedPartitions {
         pending.remove(partition);
         if (metadata.owned()) {
             LOG.warn(
-                    "The last owner of {} did not stop cleanly, the first rows after offset {} run one at a time",
+                    "The executor that last read partition {} did not stop cleanly; in case"
+                            + " a row crashed it, the first rows after offset {} run one at a time",
                     partition,
                     metadata.offset());
             queues.startIsolation(assignment);
@@ -204,7 +205,8 @@ final class AssignedPartitions {
 
     private static void logCommitFailure(Map<TopicPartition, OffsetAndMetadata> finalOffsets, KafkaException error) {
         LOG.warn(
-                "Final offset commit failed for {}; the next owner rereads rows and runs the first ones one at a time",
+                "Final offset commit failed for partitions {}; the executor that takes"
+                        + " them over rereads rows and runs the first ones one at a time",
                 finalOffsets.keySet(),
                 error);
     }

@@ -27,7 +27,7 @@ final class ConsumerHealth {
         } else if (state == State.WAITING) {
             LOG.warn("Executor consumer cannot read from Kafka and keeps retrying: {}", detail);
         } else {
-            LOG.info("Executor consumer is {} {}", state, detail);
+            LOG.info("The executor's Kafka consumer is now {} {}", state, detail);
         }
         health = new Health(state, detail);
     }

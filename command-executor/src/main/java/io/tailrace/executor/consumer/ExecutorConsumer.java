@@ -306,7 +306,10 @@ public final class ExecutorConsumer implements AutoCloseable {
     private void skipMalformed(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, Exception error) {
         if (assignment.watermark().skip(record.offset())) {
             LOG.error(
-                    "Skipping malformed record {}@{}: {}", assignment.partition(), record.offset(), error.getMessage());
+                    "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
+                    assignment.partition(),
+                    record.offset(),
+                    error.getMessage());
             metrics.recordUnreadable();
         }
     }

@@ -111,7 +111,8 @@ final class StartOffsets {
             }
         }
         LOG.warn(
-                "Retention deleted unread offsets {}: transaction markers, unless this group lagged that far",
+                "Kafka's retention deleted unread offsets {}; reading continues after them. They held"
+                        + " only transaction markers, unless this executor lagged by the whole retention time",
                 positions);
         positions.replaceAll((partition, marker) -> marker + 1);
         positions.forEach(consumer::seek);

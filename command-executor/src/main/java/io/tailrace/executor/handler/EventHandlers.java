@@ -116,7 +116,8 @@ public final class EventHandlers {
             }
             Set<String> patterns = Set.copyOf(handler.events());
             if (patterns.isEmpty()) {
-                throw new IllegalArgumentException(className + " handles no events");
+                throw new IllegalArgumentException(
+                        className + " handles no events; declare at least one event pattern");
             }
             Ranged versioned = new Ranged(handler.versions(), handler);
             for (String pattern : patterns) {

@@ -171,8 +171,8 @@ public final class PauseManager implements AutoCloseable {
             enqueue(connection -> {
                 if (table.pause(connection, name, PauseKind.BROKEN, reason, probeDelay)) {
                     LOG.warn(
-                            "{} with this name are paused until a probe succeeds; a dependency is unavailable: name={} because={}, {}"
-                                    + " times in a row",
+                            "{} with this name are paused until a trial run of their handler succeeds;"
+                                    + " a dependency is unavailable: name={} because={}, {} times in a row",
                             logSubject,
                             SafeText.of(name),
                             SafeText.singleLine(reason),
@@ -196,7 +196,10 @@ public final class PauseManager implements AutoCloseable {
 
     private void closeBreaker(Connection connection, String name) throws SQLException {
         if (table.resume(connection, name, PauseKind.BROKEN)) {
-            LOG.info("{} with this name are resumed after a successful probe: name={}", logSubject, SafeText.of(name));
+            LOG.info(
+                    "{} with this name are resumed after a successful trial run of their handler: name={}",
+                    logSubject,
+                    SafeText.of(name));
         }
     }
 
@@ -273,12 +276,15 @@ public final class PauseManager implements AutoCloseable {
         try (connection) {
             reconcile(connection);
             if (pollFailures.recordSuccess()) {
-                LOG.info("{}: polling of paused names has recovered", logSubject);
+                LOG.info(
+                        "{}: the list of paused command and event names can be read from the database again",
+                        logSubject);
             }
         } catch (SQLException | RuntimeException failed) {
             if (!timer.isShutdown() && pollFailures.recordFailure(failed)) {
                 LOG.warn(
-                        "{}: polling of paused names failed, so rows of resumed names are not dispatched; retrying every {} s: {}",
+                        "{}: the list of paused command and event names cannot be read from the database,"
+                                + " so rows of resumed names keep waiting; retrying every {} s: {}",
                         logSubject,
                         POLL_INTERVAL.toSeconds(),
                         failed.getMessage(),

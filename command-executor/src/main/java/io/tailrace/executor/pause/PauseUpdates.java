@@ -68,7 +68,8 @@ final class PauseUpdates {
             return false;
         }
         LOG.warn(
-                "A change to a paused name cannot be stored in the pause table; it is detected again from the name's next rows",
+                "Failed to store in the database that a command or event name is"
+                        + " paused or resumed; this is decided again when its next rows run",
                 error);
         return true;
     }

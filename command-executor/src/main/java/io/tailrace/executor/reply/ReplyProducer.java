@@ -112,11 +112,12 @@ public final class ReplyProducer implements AutoCloseable {
     private synchronized void logStateChange(@Nullable Exception failure) {
         if (failure != null && !failing) {
             LOG.warn(
-                    "Cannot send replies to {}; retrying until they are delivered: {}",
+                    "Cannot send handler outcomes to the router through"
+                            + " topic {}; retrying until they are delivered: {}",
                     topic,
                     failure + KafkaErrors.advice(failure));
         } else if (failure == null && failing) {
-            LOG.info("Sending replies to {} works again", topic);
+            LOG.info("Sending handler outcomes to the router through topic {} works again", topic);
         }
         failing = failure != null;
     }

@@ -55,7 +55,8 @@ final class ClaimDiagnostics {
         String state = Objects.requireNonNullElse(error.getSQLState(), "none");
         if (loggedStates.size() < MAX_LOGGED && loggedStates.add(state)) {
             LOG.warn(
-                    "Rows cannot be claimed or stamped and will be retried; logged once per SQLSTATE: {}",
+                    "The executor cannot lock commands or events in the database, or store"
+                            + " their outcome, and will retry; logged once per SQLSTATE: {}",
                     task.record(),
                     error);
         }
@@ -72,10 +73,15 @@ final class ClaimDiagnostics {
         if (verdict == Claim.Verdict.BUSY) {
             logLockHolders(connection, row, task.backoffs());
         } else if (!loggedRows.isEmpty() && loggedRows.remove(row.id())) {
-            LOG.info("Claimed a row that another session had locked: rowId={}", row.id());
+            LOG.info(
+                    "Another database session has released its lock on a row; the row's handler can run now: rowId={}",
+                    row.id());
         }
         if (verdict == Claim.Verdict.UNSEEN && task.backoffs() == 10) {
-            LOG.info("Row waits for its transaction to become visible: {}", task.record());
+            LOG.info(
+                    "A row arrived through Kafka before its commit is visible"
+                            + " in PostgreSQL; its handler runs once it is: {}",
+                    task.record());
         }
     }
 

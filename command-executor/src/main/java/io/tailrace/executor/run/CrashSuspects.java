@@ -97,7 +97,8 @@ record CrashSuspects(WorkerContext channel) {
             }
         } catch (SQLException error) {
             LOG.warn(
-                    "A provisional 'worker died' failure could not be removed; these rows may have lost an attempt: rows={}",
+                    "A failure that was recorded in advance, in case the handler crashed the process,"
+                            + " could not be removed; these rows may have one retry fewer: rows={}",
                     marked.size(),
                     error);
         }

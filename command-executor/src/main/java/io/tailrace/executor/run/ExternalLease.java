@@ -114,7 +114,8 @@ final class ExternalLease {
         }
         abandoned = true;
         LOG.warn(
-                "Interrupting an external run because another worker may have its row: rowId={} {}",
+                "Interrupting an external handler because another worker"
+                        + " may have taken over its command: rowId={} {}",
                 claim.id(),
                 reason);
         if (run != null) {

@@ -51,14 +51,19 @@ public final class MissingGrants {
         String detail =
                 "the handler of " + SafeText.of(name) + " lacks a privilege: " + SafeText.singleLine(trail.message());
         if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
-            LOG.warn("Rows wait and use no attempt, {}: rowId={}", detail, row);
+            LOG.warn(
+                    "Rows wait, without using an attempt, until a database privilege is granted; {}: rowId={}",
+                    detail,
+                    row);
         }
     }
 
     void onCompleted(UUID row, String name) {
         Refusal last = refusals.get(name);
         if (last != null && last.row().equals(row) && refusals.remove(name, last)) {
-            LOG.info("The handler has its privilege now: name={}", SafeText.of(name));
+            LOG.info(
+                    "A handler that lacked a database privilege has succeeded; its rows run again: name={}",
+                    SafeText.of(name));
         }
     }
 

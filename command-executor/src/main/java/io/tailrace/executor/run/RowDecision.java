@@ -20,7 +20,7 @@ sealed interface RowDecision {
 
     /** The label of a stamp in the metrics. */
     default Outcome outcome() {
-        throw new IllegalStateException("nothing is stamped for " + this);
+        throw new IllegalStateException("bug in the executor: there is no outcome to store in the row for " + this);
     }
 
     /** The error as the column {@code last_error} stores it. */

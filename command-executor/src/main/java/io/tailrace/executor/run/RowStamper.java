@@ -122,7 +122,8 @@ final class RowStamper {
             stamp = table.stampDead(
                     connection, claim, markDead.attemptsUsed(), markDead.reason(), decision.lastError(), stopsKey);
         } else {
-            throw new IllegalArgumentException("nothing is stamped for " + decision);
+            throw new IllegalArgumentException(
+                    "bug in the executor: there is no outcome to store in the row for " + decision);
         }
         return stamp.orElseThrow(RowStamper::claimLost);
     }
@@ -156,7 +157,9 @@ final class RowStamper {
             case SETTLED -> alreadyDone(connection, task, claim);
             case REPEAT, DEAD -> repeatReply(connection, batch, claim);
             case BEHIND -> blocked(connection, batch, claim);
-            case RUN, EXPIRED -> throw new IllegalArgumentException(claim.verdict() + " needs a decision");
+            case RUN, EXPIRED ->
+                throw new IllegalArgumentException(claim.verdict()
+                        + " is a row state for which no outcome was chosen; this is a bug in the executor");
         };
     }
 
@@ -296,6 +299,7 @@ final class RowStamper {
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */
     private static SQLException claimLost() {
-        return new SQLException("this transaction no longer holds the claim");
+        return new SQLException(
+                "the handler's outcome cannot be stored because this transaction no longer holds the row's lock");
     }
 }

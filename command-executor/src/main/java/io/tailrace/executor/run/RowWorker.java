@@ -198,7 +198,8 @@ public final class RowWorker implements QueueProcessor {
             state.external = null;
             if (run.started) {
                 LOG.warn(
-                        "External run lost its claim; its result is discarded: rowId={} name={}",
+                        "An external handler finished after its command was changed or taken"
+                                + " over by another worker; its result is discarded: rowId={} name={}",
                         run.claim.id(),
                         SafeText.of(run.claim.name()));
             }

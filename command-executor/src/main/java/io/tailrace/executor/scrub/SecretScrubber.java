@@ -120,7 +120,8 @@ public final class SecretScrubber implements AutoCloseable {
             } catch (StartRefused | InvalidOffsetException e) {
                 markLagging(clock.millis());
                 LOG.error(
-                        "Scrubbing has stopped; finished rows keep their secrets until you correct this and restart the executor: source={} {}",
+                        "Erasing of secrets has stopped; finished rows keep their secrets"
+                                + " until you correct this and restart the executor: source={} {}",
                         config.source().name(),
                         e.getMessage());
                 return;
@@ -131,7 +132,7 @@ public final class SecretScrubber implements AutoCloseable {
             } catch (RuntimeException bug) {
                 markLagging(clock.millis());
                 LOG.error(
-                        "Unexpected error while scrubbing; restarting the scrubber: source={}",
+                        "Unexpected error while erasing secrets from finished rows; erasing is restarted: source={}",
                         config.source().name(),
                         bug);
                 backOff();
@@ -248,7 +249,7 @@ public final class SecretScrubber implements AutoCloseable {
         if (!logged) {
             logged = true;
             LOG.warn(
-                    "Failed to scrub finished rows; will retry: source={} {}",
+                    "Failed to erase secrets from finished rows; will retry: source={} {}",
                     config.source().name(),
                     // A trigger's error message may quote the row.
                     outage instanceof SQLException sqlError

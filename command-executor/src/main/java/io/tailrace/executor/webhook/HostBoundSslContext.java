@@ -42,7 +42,7 @@ final class HostBoundSslContext extends SSLContextSpi {
 
     @Override
     protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
-        throw new UnsupportedOperationException("the context is initialised already");
+        throw new UnsupportedOperationException("the webhook's TLS context cannot be initialized a second time");
     }
 
     @Override

@@ -27,7 +27,9 @@ public record Place(int epoch, long offset) implements Comparable<Place> {
 
     public Place {
         if (epoch < 0 || epoch > MAX_EPOCH || offset < 0 || offset > MAX_OFFSET) {
-            throw new IllegalArgumentException("place %d:%d is out of range".formatted(epoch, offset));
+            throw new IllegalArgumentException(("place %d:%d is out of range: a row's sequence number needs"
+                            + " an epoch of 0 to 32767 and an offset of 0 to 2^48-1")
+                    .formatted(epoch, offset));
         }
     }
 

@@ -52,7 +52,7 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
      */
     public Duration waitAfter(int attempts, double random) {
         if (attempts < 1) {
-            throw new IllegalArgumentException("no attempt has failed yet");
+            throw new IllegalArgumentException("a retry delay needs at least 1 failed attempt");
         }
         double exponential = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
         double jittered = exponential * (1 - JITTER + 2 * JITTER * random);

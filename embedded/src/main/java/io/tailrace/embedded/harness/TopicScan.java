@@ -69,7 +69,8 @@ public final class TopicScan extends KafkaConsumer<byte[], byte[]> {
         // A position, unlike a record, also passes transaction markers and compacted gaps.
         while (ends.entrySet().stream().anyMatch(end -> position(end.getKey()) < end.getValue())) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("Did not reach " + ends + " within " + timeout.toSeconds() + " s");
+                throw new IllegalStateException("Reading from Kafka did not reach the end offsets " + ends + " within "
+                        + timeout.toSeconds() + " s");
             }
             poll().forEach(action);
         }

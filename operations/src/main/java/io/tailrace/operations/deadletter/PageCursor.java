@@ -26,7 +26,10 @@ record PageCursor(String source, String place, long writtenAtMs, String rowId) {
                     new String(Base64.getUrlDecoder().decode(text), StandardCharsets.UTF_8).split(SEPARATOR, 4);
             return new PageCursor(parts[0], parts[1], Long.parseLong(parts[2]), parts[3]);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-            throw new IllegalArgumentException("'" + text + "' is not a valid page cursor", e);
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a valid page cursor; pass the value that the"
+                            + " previous page of dead letters returned, unchanged",
+                    e);
         }
     }
 

@@ -59,7 +59,9 @@ public final class SubscriptionCleaner {
     /** @throws StartRefused when the name is invalid or still configured */
     public SubscriptionCleaner(TailraceConfig config, String name) {
         if (!Topics.isSubscriptionName(name)) {
-            throw new StartRefused("'%s' is not a valid subscription name".formatted(name));
+            throw new StartRefused(("'%s' is not a valid subscription name: expected 1 to 60 of a-z,"
+                            + " 0-9, '_' and '-', starting with a letter, and no reserved name")
+                    .formatted(name));
         }
         if (config.subscriptionNames().contains(name)) {
             throw new StartRefused(

@@ -56,7 +56,8 @@ public final class CommandPurge {
 
     Optional<Long> purge(Optional<String> name, Duration age, boolean dryRun, Duration lockTimeout) {
         if (age.compareTo(MIN_AGE) < 0) {
-            throw new IllegalArgumentException("an age must be %s or more, is %s".formatted(MIN_AGE, age));
+            throw new IllegalArgumentException(
+                    "the age of the commands to purge must be %s or more, is %s".formatted(MIN_AGE, age));
         }
         StoppableSleep sleeper = StoppableSleep.stoppedBy(new CountDownLatch(1));
         RowPurger rows = RowPurger.ofCommands(tables, name.map(CommandAdmin::likePattern));

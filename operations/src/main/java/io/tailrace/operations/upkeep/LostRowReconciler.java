@@ -85,7 +85,8 @@ final class LostRowReconciler {
         metrics.recordDispatched(dispatched);
         if (dispatched.rows() > 0) {
             LOG.warn(
-                    "Dispatched overdue rows again: source={} of={} pending={} dead={}",
+                    "Rows were overdue and presumed lost on their way through Kafka,"
+                            + " so they were sent again: source={} of={} pending={} dead={}",
                     source,
                     channel,
                     dispatched.pending(),
@@ -110,10 +111,14 @@ final class LostRowReconciler {
     private void logLagChange(String lag) {
         boolean changed = lag.isEmpty() != lastLag.isEmpty();
         if (changed && lag.isEmpty()) {
-            LOG.info("Lag no longer delays overdue rows: source={} of={}", source, channel);
+            LOG.info(
+                    "Processing has caught up; rows that are still overdue can be sent again: source={} of={}",
+                    source,
+                    channel);
         } else if (changed) {
             LOG.warn(
-                    "Rows are overdue because a part lags; upkeep dispatches none until it has caught up: source={} of={} {}",
+                    "Rows are overdue because the engine, router or executor lags;"
+                            + " none is sent again until it has caught up: source={} of={} {}",
                     source,
                     channel,
                     lag);

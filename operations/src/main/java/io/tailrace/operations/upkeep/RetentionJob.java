@@ -82,7 +82,8 @@ final class RetentionJob {
             }
             if (horizon.isEmpty()) {
                 LOG.warn(
-                        "Purge postponed because the engine has not confirmed the current WAL position: source={}",
+                        "Deletion of old finished rows is postponed until the engine"
+                                + " confirms that the latest rows are in Kafka: source={}",
                         source());
                 return;
             }
@@ -91,7 +92,10 @@ final class RetentionJob {
                 return true;
             });
             if (deleted.isEmpty() && sleeper.sleep(Duration.ZERO)) {
-                LOG.warn("Purge postponed because an operator's purge is still running: source={}", source());
+                LOG.warn(
+                        "Deletion of old finished rows is postponed because"
+                                + " an operator's purge is still running: source={}",
+                        source());
             }
         }
         RowPurger.deleteInsertTimes(connection, tables, sleeper);
@@ -179,7 +183,8 @@ final class RetentionJob {
             for (OffsetCheckpoint checkpoint : CheckpointWriter.executorCheckpoints(config)) {
                 if (checkpoint.needsFinishedRows(admin)) {
                     LOG.warn(
-                            "Finished rows are kept until group {} has caught up after its offsets expired",
+                            "Finished rows are not deleted until consumer group {} has caught up:"
+                                    + " its offsets expired, so it needs them to recognize work already done",
                             checkpoint.group());
                     return true;
                 }

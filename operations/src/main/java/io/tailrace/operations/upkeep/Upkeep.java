@@ -159,7 +159,10 @@ public final class Upkeep implements Part {
             Optional<Connection> session = lock.tryAcquire();
             if (session.isPresent()) {
                 if (!active) {
-                    LOG.info("Acquired the upkeep lock; this instance now runs upkeep: source={}", source);
+                    LOG.info(
+                            "This instance now runs upkeep, which deletes old finished"
+                                    + " rows and sends lost ones again: source={}",
+                            source);
                 }
                 active = true;
                 runPass(job, session.get());
@@ -170,7 +173,8 @@ public final class Upkeep implements Part {
                 delay = min(delay, rhythm.every());
             }
             if (failing.remove(job)) {
-                LOG.info("Upkeep job recovered: source={} job={}", source, job.text());
+                LOG.info(
+                        "A periodic maintenance job works again after a failure: source={} job={}", source, job.text());
             }
         } catch (SQLException | KafkaException | OperationFailedException e) {
             delay = handleFailure(job, delay, e);

@@ -126,7 +126,10 @@ public final class DeadLetterGuard implements AutoCloseable {
         try {
             work.run();
             if (failing.remove(step)) {
-                LOG.info("Dead letter guard has succeeded in {}", step);
+                LOG.info(
+                        "A failed step in protecting dead letters from Kafka's log"
+                                + " compaction has now succeeded; no action is needed: {}",
+                        step);
             }
         } catch (UnknownTopicOrPartitionException e) {
             LOG.debug("A missing topic has no letters to protect: {}", step, e);
@@ -150,7 +153,8 @@ public final class DeadLetterGuard implements AutoCloseable {
             return;
         }
         if (!config.topics().autoCreate()) {
-            throw new KafkaException("topics.auto-create is false: set it with kafka-configs.sh --alter");
+            throw new KafkaException("topics.auto-create is false, so the router does not change topics:"
+                    + " set min.compaction.lag.ms with kafka-configs.sh --alter");
         }
         AlterConfigOp set = new AlterConfigOp(
                 new ConfigEntry(LAG, Long.toString(TopicSpec.COMPACTION_LAG_MS)), AlterConfigOp.OpType.SET);
@@ -166,7 +170,8 @@ public final class DeadLetterGuard implements AutoCloseable {
         checked.put(partition, end);
         if (written > 0) {
             LOG.info(
-                    "Dead letters that share a row id are kept under their letter ids: partition={} records={}",
+                    "Dead letters that share a row id were copied to unique Kafka keys,"
+                            + " so that log compaction keeps them all: partition={} records={}",
                     partition,
                     written);
         }

@@ -92,8 +92,9 @@ public final class HiddenDeadLetterCopier {
         try {
             producer.initTransactions();
             // Read again, because an operator could remove letters until now.
-            ScanResult found =
-                    find(slices, slice).orElseThrow(() -> new KafkaException(topic + " grew while it was read"));
+            ScanResult found = find(slices, slice)
+                    .orElseThrow(() -> new KafkaException(
+                            topic + " received more dead letters while it was read; it will be read again"));
             List<ProducerRecord<byte[], byte[]>> batch = new ArrayList<>();
             // Deletions first: a hidden letter may have an obsolete copy under the same key.
             found.obsolete()

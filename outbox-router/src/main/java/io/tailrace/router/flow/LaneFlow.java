@@ -91,7 +91,8 @@ abstract class LaneFlow implements RowDispatcher {
         String key = SafeText.of(control.orderingKey());
         if (row == null || row.state() != RowState.STOPPED || !found.equals(control.rowId())) {
             return Plan.run(() -> LOG.info(
-                    "Action ignored, because the key is not stopped at this row: act={} rowId={} key={} there={} state={}",
+                    "An operator's request to continue past a dead letter is ignored, because that"
+                            + " row does not block its ordering key: act={} rowId={} key={} there={} state={}",
                     control.action(),
                     rowId,
                     key,
@@ -102,7 +103,8 @@ abstract class LaneFlow implements RowDispatcher {
                 .and(discards ? deadLetters.planTombstone(control) : Plan.NONE)
                 .then(ifRemoved)
                 .then(() -> LOG.info(
-                        "Key is no longer stopped at this row; its dead letter {}: of={} rowId={} key={}",
+                        "An operator skipped a failed row, so later rows of its ordering"
+                                + " key continue; its dead letter {}: of={} rowId={} key={}",
                         discards ? "is deleted" : "stays",
                         channel,
                         rowId,

@@ -136,7 +136,9 @@ final class SubscriptionFlow extends LaneFlow {
             case DEAD -> deadLetter(reply);
             case DONE -> Plan.run(() -> markFinished(reply, reply.revision()));
             case REPLAY -> planLaneUpdate(laneOf(reply), eventOf(reply, reply.seq()));
-            default -> throw new IllegalStateException("the decoder passed '" + reply.kind() + "' without a place");
+            default ->
+                throw new IllegalStateException("bug in the router: it accepted the handler outcome '" + reply.kind()
+                        + "' without a sequence number");
         };
     }
 
@@ -165,7 +167,9 @@ final class SubscriptionFlow extends LaneFlow {
             case DEAD -> stopsKey(reply) ? LaneEvent.Kind.STOPPED : LaneEvent.Kind.DEAD;
             // A dead event's revision rises only when an executor claims the replay, so it cannot fence here.
             case REPLAY -> isStopped(reply, place) ? LaneEvent.Kind.REPLAYED_UNFENCED : LaneEvent.Kind.REPLAYED;
-            default -> throw new IllegalStateException("the decoder passed '" + reply.kind() + "' as a reply");
+            default ->
+                throw new IllegalStateException(
+                        "bug in the router: it accepted '" + reply.kind() + "' as a handler outcome");
         };
     }
 

@@ -89,14 +89,18 @@ final class SubscriptionFlows {
         String name = request.text(HeaderName.SUBSCRIPTION);
         if (configured.contains(name)) {
             LOG.warn(
-                    "Subscription is not forgotten, this router is configured with it; restart the router without it and repeat"
-                            + " 'tailrace subscriptions forget': subscription={} partition={}",
+                    "A subscription's waiting rows were not deleted, because this router is still configured with it; restart"
+                            + " the router without it and repeat 'tailrace subscriptions forget': subscription={} partition={}",
                     name,
                     request.partition());
         } else if (task.lanes.deleteSubscription(name, task.now(), new WorkBudget(ROWS_PER_REQUEST, 0, () -> 0))) {
             task.finished.deleteSubscription(name);
             removeAbsent(name);
-            LOG.info("Subscription forgotten: subscription={} partition={}", name, request.partition());
+            LOG.info(
+                    "The router deleted the waiting rows of a removed subscription,"
+                            + " as an operator requested: subscription={} partition={}",
+                    name,
+                    request.partition());
         } else {
             // The same key routes the request back to this partition.
             task.output.accept(new OutgoingRecord(request.topic(), request.key(), null, request.headers()));

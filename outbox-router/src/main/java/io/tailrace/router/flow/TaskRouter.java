@@ -156,7 +156,8 @@ public final class TaskRouter {
         long rollbackMillis = rollbackDetector.update(now);
         if (rollbackMillis > 0) {
             LOG.warn(
-                    "Clock moved backwards for this task; waiting rows are checked again: behindMs={}", rollbackMillis);
+                    "The router's clock moved backwards; the due times of waiting rows are checked again: behindMs={}",
+                    rollbackMillis);
             task.lanes.wakeAll(any -> true, now);
             task.dueIndex.onClockRollback(now, this::applySizeLimit);
         }
@@ -169,7 +170,8 @@ public final class TaskRouter {
             int repaired = task.lanes.repair(now);
             if (repaired > 0) {
                 LOG.warn(
-                        "Lanes were inconsistent after a crash and are repaired; some of their rows may be delivered twice: lanes={}",
+                        "The router's queues of waiting rows were inconsistent after a crash and"
+                                + " are repaired; some of their rows may be delivered twice: lanes={}",
                         repaired);
             }
         }

@@ -156,7 +156,8 @@ public final class LaneChange {
     /** Changes are committed atomically, so an inconsistency means that the stores were damaged externally. */
     UnusableStateException inconsistency(String problem) {
         return new UnusableStateException(
-                "lane %s %s: the state stores are inconsistent; delete this instance's state directory to rebuild it from Kafka"
+                ("the router's queue of waiting rows for key %s %s: the state stores are inconsistent;"
+                                + " delete this instance's state directory to rebuild it from Kafka")
                         .formatted(key, problem));
     }
 }

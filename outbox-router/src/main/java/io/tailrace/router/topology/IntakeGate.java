@@ -64,7 +64,7 @@ public final class IntakeGate {
         }
         reason = "";
 
-        LOG.info("Router resumed");
+        LOG.info("Router resumed delivering rows; the cause of its pause is resolved");
         metrics.intakeStopped(false);
         if (streams != null) {
             streams.resume();

@@ -125,7 +125,10 @@ public final class TopicTrimmer implements AutoCloseable {
             } catch (KafkaException failed) {
                 String reason = failed.getMessage() + KafkaErrors.advice(failed);
                 if (!reason.equals(loggedFailures.put(topic, reason))) {
-                    LOG.warn("Topic {} is not trimmed and grows: {}", topic, reason);
+                    LOG.warn(
+                            "Topic {} keeps growing because its processed records cannot be deleted: {}",
+                            topic,
+                            reason);
                 }
             }
         });
@@ -189,9 +192,8 @@ public final class TopicTrimmer implements AutoCloseable {
             Map<TopicPartition, OffsetAndMetadata> committed = committed(group);
             if (committed.isEmpty() && !readers.known().contains(group) && loggedGroups.add(group)) {
                 LOG.warn(
-                        "Topic is not trimmed, a group that reads it has no offsets: topic={} group={}. Start the executors of "
-                                + "the group's source. If the source was removed, write a tombstone with the key begun/{}/{} to the "
-                                + "operations topic",
+                        "A topic keeps growing: its processed records are not deleted while a consumer group that reads it has no offsets: topic={} group={}. Start"
+                                + " the executors of the group's source. If the source was removed, write a tombstone with the key begun/{}/{} to the operations topic",
                         topic,
                         group,
                         group,

@@ -33,7 +33,8 @@ final class CaptureChecker {
     private long orderViolations;
 
     void addCommitted(UUID id, RecordType type) {
-        RowId row = RowId.of(id).orElseThrow(() -> new IllegalStateException("no writer wrote row " + id));
+        RowId row = RowId.of(id)
+                .orElseThrow(() -> new IllegalStateException("the proof found a row that it never wrote: " + id));
         bits(committed, row, type).set(row.number());
         committedCount++;
     }

@@ -137,7 +137,7 @@ public final class StockDebeziumMain implements ChangeConsumer<RecordChangeEvent
         try {
             sent.get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a row was not acknowledged", e.getCause());
+            throw new IllegalStateException("Kafka did not acknowledge a row that Debezium sent", e.getCause());
         }
     }
 

@@ -104,7 +104,7 @@ public final class CommandsProof {
         testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
         replays.replayAll(Topics.COMMANDS);
         awaitDone();
-        testbed.log("Measuring lateness without kills");
+        testbed.log("Measuring how late commands run when no process is killed");
         Set<String> measured = scheduleMeasured();
         awaitDone();
         awaitDeadLetters();

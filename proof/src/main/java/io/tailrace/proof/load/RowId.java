@@ -40,7 +40,7 @@ public record RowId(Table table, int writer, int number) {
     /** The number in the id of a committed row. */
     public static int numberOf(String id) {
         return of(UUID.fromString(id))
-                .orElseThrow(() -> new IllegalStateException("no writer wrote row " + id))
+                .orElseThrow(() -> new IllegalStateException("the proof found a row that it never wrote: " + id))
                 .number();
     }
 
