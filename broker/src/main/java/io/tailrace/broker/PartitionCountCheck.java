@@ -17,8 +17,8 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 /**
  * Checks at startup that the partition counts of Tailrace's own topics still map each key to the same partition.
  *
- * <p>Added partitions are accepted, because {@link KeyPartitions} keeps them empty. A lowered {@code topics.partitions}
- * looks the same but would move keys, so the router stores the original count in the operations topic. Stateless.
+ * <p>Added partitions are accepted, because {@link KeyPartitions} keeps them empty. A changed {@code topics.partitions}
+ * would move keys, so the router stores the original count in the operations topic. Stateless.
  *
  * @param admin closed by the caller
  */
@@ -36,13 +36,17 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
                 .mapToInt(TopicSpec.ActualTopic::partitions)
                 .summaryStatistics();
         int configured = config.topics().partitions();
-        if (counts.getMax() > configured) {
+        boolean hasAdded = counts.getMax() > configured;
+        // The provisioner reports a topic that has too few partitions.
+        if (hasAdded || counts.getMin() >= configured) {
             int original = originalCount(counts.getMin()).orElse(configured);
             if (original != configured) {
                 throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
                                 + " Another count breaks the order of keys. Set topics.partitions to %2$d")
                         .formatted(configured, original));
             }
+        }
+        if (hasAdded) {
             requireEmpty(found.keySet());
         }
         provisioner.ensure(
@@ -68,7 +72,7 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
 
     /**
      * Returns the stored count or, because release 0.1.0 stored none, the count of the smallest topic. Empty if the
-     * user may not read the topics, as with an engine that has minimal rights.
+     * user may not read the topics, as with an engine that may only write the operations topic.
      */
     private Optional<Integer> originalCount(int smallest) {
         List<String> commands = List.of(config.topicNames().commands());
