@@ -19,9 +19,16 @@ final class ConsumerHealth {
     /** {@link State#STOPPED} is final, and is the only state that can follow {@link State#FAILED}. */
     synchronized void setState(State state, String detail) {
         boolean terminal = health.state() == State.FAILED || health.state() == State.STOPPED;
-        if (health.state() == state || (terminal && state != State.STOPPED)) {
+        if (terminal && state != State.STOPPED) {
             return;
         }
+        if (health.state() != state) {
+            log(state, detail);
+        }
+        health = new Health(state, detail);
+    }
+
+    private static void log(State state, String detail) {
         if (state == State.FAILED) {
             LOG.error("Executor consumer failed; fix the cause and restart: {}", detail);
         } else if (state == State.WAITING) {
@@ -29,6 +36,5 @@ final class ConsumerHealth {
         } else {
             LOG.info("The executor's Kafka consumer is now {} {}", state, detail);
         }
-        health = new Health(state, detail);
     }
 }
