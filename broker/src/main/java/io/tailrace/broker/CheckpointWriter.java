@@ -11,6 +11,7 @@ import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,18 +85,27 @@ public final class CheckpointWriter implements AutoCloseable {
         writer.interrupt();
     }
 
-    private static void save(TailraceConfig config, List<OffsetCheckpoint> groups) {
+    /** Tries every group, then throws the last failure. */
+    static void save(TailraceConfig config, List<OffsetCheckpoint> groups) {
         Admin admin = KafkaClients.admin(config.kafka());
+        RuntimeException failure = null;
         try {
             for (OffsetCheckpoint group : groups) {
                 try {
                     group.save(admin);
                 } catch (AuthorizationException e) {
                     LOG.debug("Not authorized to checkpoint group {}", group.group(), e);
+                } catch (InterruptException e) {
+                    throw e;
+                } catch (RuntimeException e) {
+                    failure = e;
                 }
             }
         } finally {
             admin.close(Duration.ZERO);
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 

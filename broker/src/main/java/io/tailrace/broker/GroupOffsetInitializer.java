@@ -3,6 +3,7 @@ package io.tailrace.broker;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,13 +54,15 @@ import org.slf4j.LoggerFactory;
  * @param admin closed by the caller
  * @param committer commits the initial offsets; must commit as a member if the group has members
  * @param transactional whether all records of the topics are written in transactions
+ * @param clock estimates the retention limit, so it must follow the broker's time
  */
 public record GroupOffsetInitializer(
         Admin admin,
         TailraceConfig config,
         String group,
         Consumer<Map<TopicPartition, OffsetAndMetadata>> committer,
-        boolean transactional) {
+        boolean transactional,
+        Clock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupOffsetInitializer.class);
 
@@ -80,7 +83,8 @@ public record GroupOffsetInitializer(
                 group,
                 offsets -> AdminCalls.await(
                         admin.alterConsumerGroupOffsets(group, offsets).all()),
-                false);
+                false,
+                Clock.systemUTC());
     }
 
     /**
@@ -88,7 +92,7 @@ public record GroupOffsetInitializer(
      * group that is one offset before the log start of such a topic may have missed no record.
      */
     public GroupOffsetInitializer withTransactional(boolean allTransactional) {
-        return new GroupOffsetInitializer(admin, config, group, committer, allTransactional);
+        return new GroupOffsetInitializer(admin, config, group, committer, allTransactional, clock);
     }
 
     /**
@@ -114,7 +118,7 @@ public record GroupOffsetInitializer(
             return true;
         }
         long expiredBefore = retention(partition.topic())
-                .map(millis -> System.currentTimeMillis() - millis + MAX_TRANSACTION_DURATION.toMillis())
+                .map(millis -> clock.millis() - millis + MAX_TRANSACTION_DURATION.toMillis())
                 .orElse(0L);
         List<ConsumerRecord<byte[], byte[]>> next = new ArrayList<>();
         try (TopicScanner scan = TopicScanner.uncommitted(config.kafka())) {

@@ -73,11 +73,21 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         if (offsets.isEmpty()) {
             return;
         }
-        position.ifPresent(offset -> offsets.put(journal.partition(), offset));
+        position.ifPresent(offset -> {
+            offsets.put(journal.partition(), offset);
+            offsets.putAll(journal.outputEnds(admin));
+        });
         Map<String, String> changed =
                 new HashMap<>(Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(active)));
         changed.entrySet().removeAll(stored.entrySet());
         new OperationsTopic(config).write(keyPrefix(), changed);
+    }
+
+    /** Discards the checkpoint, unless it is the only copy of the offsets. */
+    void discard(Admin admin) {
+        if (!AdminCalls.committedOffsets(admin, group).isEmpty() && readStored().containsKey(OFFSETS_KEY)) {
+            new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, ""));
+        }
     }
 
     /** Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. */
@@ -107,16 +117,27 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 group);
     }
 
-    /** Whether finished rows must not be purged, because the group may read their records again after a restore. */
+    /**
+     * Whether finished rows must not be purged, because the group may read their records again after a restore. Updates
+     * the checkpoint first, so that a later restore does not return to purged rows.
+     */
     public boolean needsFinishedRows(Admin admin) {
         Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, group);
         Map<String, String> stored = readStored();
         if (committed.isEmpty()) {
             return Boolean.parseBoolean(stored.get(ACTIVE_KEY));
         }
-        return parse(admin, stored.get(REREAD_KEY)).entrySet().stream().anyMatch(end -> {
+        if (stored.containsKey(OFFSETS_KEY)) {
+            save(admin, Boolean.parseBoolean(stored.get(ACTIVE_KEY)), stored);
+        }
+        Map<TopicPartition, OffsetAndMetadata> ends = parse(admin, stored.get(REREAD_KEY));
+        // The offset of a topic that the group no longer reads never advances, but its records expire.
+        Map<TopicPartition, Long> starts = AdminCalls.listOffsets(admin, ends.keySet(), OffsetSpec.earliest());
+        return ends.entrySet().stream().anyMatch(end -> {
             OffsetAndMetadata offset = committed.get(end.getKey());
-            return offset != null && offset.offset() < end.getValue().offset();
+            return offset != null
+                    && Math.max(offset.offset(), starts.getOrDefault(end.getKey(), 0L))
+                            < end.getValue().offset();
         });
     }
 

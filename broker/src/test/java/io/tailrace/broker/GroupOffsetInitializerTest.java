@@ -5,25 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.EngineConfig;
-import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RetentionConfig;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -235,8 +223,8 @@ class GroupOffsetInitializerTest {
         commitOffset(partition0, 3);
         checkpoint.save(admin);
         ensure();
-        commitOffset(partition0, 4);
         assertThat(checkpoint.needsFinishedRows(admin)).isFalse();
+        commitOffset(partition0, 4);
         AdminCalls.await(admin.deleteConsumerGroups(List.of(group)).all());
         assertThat(checkpoint.needsFinishedRows(admin)).isTrue();
 
@@ -312,28 +300,6 @@ class GroupOffsetInitializerTest {
     }
 
     private TailraceConfig config() {
-        return new TailraceConfig(
-                new Namespace(stack.namespace()),
-                new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
-                kafka,
-                new TopicsConfig(2, 1, 1, true, 1 << 20, Duration.ofDays(14)),
-                new EngineConfig(
-                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5)),
-                new RouterConfig(
-                        new RoutesConfig(RoutesConfig.Default.NONE, List.of()),
-                        RetryPolicy.EVENTS,
-                        RouterConfig.Guarantee.EXACTLY_ONCE,
-                        Duration.ofMillis(20),
-                        1,
-                        Path.of("unused"),
-                        "test"),
-                new ExecutorConfig(
-                        1,
-                        RetryPolicy.COMMANDS,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(10)),
-                new HttpConfig(false, "127.0.0.1", 0));
+        return BrokerTestConfigs.of(stack.namespace(), kafka, 2);
     }
 }

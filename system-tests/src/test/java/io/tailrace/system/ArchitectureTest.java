@@ -96,9 +96,7 @@ class ArchitectureTest {
     };
 
     /** Classes that may read the system clock or sleep. Give a reason for each. */
-    private static final Set<String> SYSTEM_CLOCK_USERS = Set.of(
-            // Estimates the broker's retention limit, which follows the machine's time and no injected clock.
-            ROOT + "broker.GroupOffsetInitializer");
+    private static final Set<String> SYSTEM_CLOCK_USERS = Set.of();
 
     /** Classes exempt from the limit of seven constructor parameters. Give a reason for each. Records are always exempt. */
     private static final Set<String> MANY_PARAMETERS = Set.of();

@@ -6,6 +6,7 @@ import io.tailrace.broker.OffsetMetadata;
 import io.tailrace.broker.OperationsTopic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import java.time.Clock;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,8 @@ public record SubscriptionOffsets(
     }
 
     public GroupOffsetInitializer initializer() {
-        return new GroupOffsetInitializer(admin, config, group, committer, ExecutorConsumer.isTransactional(config));
+        return new GroupOffsetInitializer(
+                admin, config, group, committer, ExecutorConsumer.isTransactional(config), Clock.systemUTC());
     }
 
     /**

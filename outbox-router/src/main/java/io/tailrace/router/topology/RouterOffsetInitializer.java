@@ -6,6 +6,7 @@ import io.tailrace.broker.OffsetJournal;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import java.time.Clock;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -61,8 +62,7 @@ public final class RouterOffsetInitializer {
      * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public void ensureOffsets() {
-
-        journal.create(admin);
+        journal.ensure(admin);
         GroupOffsetInitializer initializer = new GroupOffsetInitializer(admin, config, group);
         initializer.ensureOffsets(List.of(RouterTopology.inputTopics(topics, List.of())));
         // Store the count only now: the call above refuses a raised count, because the new partitions have no offsets.
@@ -96,7 +96,8 @@ public final class RouterOffsetInitializer {
                 .filter(topic -> subscriptionTopicPattern.matcher(topic).matches() && !initialized.contains(topic))
                 .toList();
         if (!newTopics.isEmpty()) {
-            new GroupOffsetInitializer(admin, config, group, committer, false).ensureOffsets(newTopics);
+            new GroupOffsetInitializer(admin, config, group, committer, false, Clock.systemUTC())
+                    .ensureOffsets(newTopics);
             initialized.addAll(newTopics);
         }
     }

@@ -90,7 +90,7 @@ public final class RunningTopology implements AutoCloseable {
                 "offset journal",
                 JOURNAL_CHECK_INTERVAL,
                 JOURNAL_CHECK_INTERVAL,
-                () -> offsetInitializer.journal().recreateIfDeleted(admin));
+                () -> offsetInitializer.journal().ensure(admin));
     }
 
     /** Stops the threads and saves the offset checkpoint. The next partition owner repeats any uncommitted work. */
