@@ -43,10 +43,6 @@ public final class RouterMetrics {
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
     private final Map<String, List<Counter>> counters = new ConcurrentHashMap<>();
 
-    public RouterMetrics(MeterRegistry registry) {
-        this(registry, InstantSource.system());
-    }
-
     /** Registers the meters eagerly, so that rates start from zero and include the first row. */
     public RouterMetrics(MeterRegistry registry, InstantSource clock) {
         this.registry = registry;

@@ -6,6 +6,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.metrics.TaskLaneMetrics;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,7 +24,8 @@ final class InMemoryLaneStores implements LaneTimers {
         return change.result();
     }
 
-    private static final TaskLaneMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry()).registerTask();
+    private static final TaskLaneMetrics METRICS =
+            new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()).registerTask();
 
     private final MemoryStore lanes = new MemoryStore();
     private final MemoryStore rows = new MemoryStore();

@@ -15,6 +15,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,7 +27,8 @@ class DestinationMonitorTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final IntakeGate gate = new IntakeGate(new RouterMetrics(new SimpleMeterRegistry()));
+    private final IntakeGate gate =
+            new IntakeGate(new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()));
 
     @Test
     void failedTopicCreationAffectsOnlyThatDestination(Stack stack) {
@@ -81,7 +83,7 @@ class DestinationMonitorTest {
                 new TopicProvisioner(creationAdmin, stack.bootstrapServers(), true),
                 new RouterGroupMembership(admin, config),
                 gate,
-                new RouterMetrics(new SimpleMeterRegistry()));
+                new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()));
     }
 
     private static void awaitState(DestinationMonitor monitor, String topic, DestinationStatus.State state) {

@@ -30,6 +30,7 @@ import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -164,7 +165,7 @@ class RecordFailureTest {
                         LaneLimits.DEFAULT,
                         new RecordRedactor(Secrets.NONE, topics, RouterTestDriver.MAX_BYTES, true, List.of()),
                         new DeadLetterFormat(2 << 20, false)),
-                new RouterMetrics(new SimpleMeterRegistry()),
+                new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()),
                 this::now);
     }
 

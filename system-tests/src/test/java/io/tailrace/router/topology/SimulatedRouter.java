@@ -34,6 +34,7 @@ import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private static final Pattern SUBSCRIPTION_RETRY_TOPICS = RouterTopology.subscriptionRetryPattern(TOPICS);
 
     /** Shared, because registering metrics is slow and no scenario reads them. */
-    private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry());
+    private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system());
 
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
