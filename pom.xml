@@ -59,6 +59,9 @@
     <postgresql.version>42.7.13</postgresql.version>
     <hikaricp.version>7.0.2</hikaricp.version>
     <!-- For benchmarks only. -->
+    <hibernate.version>6.6.53.Final</hibernate.version>
+    <!-- 3.20 needs Java 21. -->
+    <jooq.version>3.19.40</jooq.version>
     <db-scheduler.version>16.7.1</db-scheduler.version>
 
     <!-- General libraries -->

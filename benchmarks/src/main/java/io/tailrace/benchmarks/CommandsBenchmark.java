@@ -185,7 +185,8 @@ final class CommandsBenchmark extends Benchmark {
                 Figure.P50,
                 Figure.P99,
                 Figure.MAX);
-        Map<String, Map<Figure, Double>> ratios = ratios();
+        Map<String, Map<Figure, Double>> ratios = ratios(TAILRACE, "");
+        ratios.putAll(ratios(Contender.TAILRACE_COMMANDS_SHARED, ".shared"));
         report.json.putPOJO("contenders", medians).putPOJO("ratios", ratios);
         ratios.forEach((peer, ratio) -> report.line("× %s: drain %s, hot key %s"
                 .formatted(
@@ -203,15 +204,15 @@ final class CommandsBenchmark extends Benchmark {
     }
 
     /** Tailrace's rates divided by each peer's. */
-    private Map<String, Map<Figure, Double>> ratios() {
+    private Map<String, Map<Figure, Double>> ratios(Contender tailrace, String suffix) {
         Map<String, Map<Figure, Double>> byPeer = new LinkedHashMap<>();
         for (Contender peer : PEERS) {
-            if (options.contenders().containsAll(List.of(TAILRACE, peer))) {
+            if (options.contenders().containsAll(List.of(tailrace, peer))) {
                 Map<Figure, Double> ratios = new EnumMap<>(Figure.class);
                 for (Figure figure : List.of(Figure.COMMANDS_PER_SECOND, Figure.HOT_KEY_PER_SECOND)) {
-                    results.ratio(figure, TAILRACE, peer).ifPresent(ratio -> ratios.put(figure, ratio));
+                    results.ratio(figure, tailrace, peer).ifPresent(ratio -> ratios.put(figure, ratio));
                 }
-                byPeer.put(peer.text(), ratios);
+                byPeer.put(peer.text() + suffix, ratios);
             }
         }
         return byPeer;

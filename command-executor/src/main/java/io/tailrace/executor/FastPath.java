@@ -8,11 +8,13 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.FastPathMetrics;
 import io.tailrace.executor.run.EventChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
@@ -222,13 +224,20 @@ public final class FastPath implements AutoCloseable {
         if (pauseTable.isPaused(pauses, eventName)) {
             return withOutcome(id, Outcome.WAITING);
         }
+        ConnectionCallback<Dispatched> run = connection -> {
+            Optional<OutboxEntry> loaded = outbox.find(connection, id);
+            return loaded.isPresent()
+                    ? toDispatched(id, runner.run(connection, request(loaded.get())))
+                    : withOutcome(id, Outcome.NOT_FOUND);
+        };
+        Optional<Transactions> manager = handling.handlers().transactions();
         try {
-            return withConnection(connections, connection -> {
-                Optional<OutboxEntry> loaded = outbox.find(connection, id);
-                return loaded.isPresent()
-                        ? toDispatched(id, runner.run(connection, request(loaded.get())))
-                        : withOutcome(id, Outcome.NOT_FOUND);
-            });
+            if (manager.isEmpty()) {
+                return withConnection(connections, run);
+            }
+            try (Connection managed = ManagedConnection.open(manager.get(), connections)) {
+                return run.apply(managed);
+            }
         } catch (SQLException e) {
             return failed(id, e);
         }

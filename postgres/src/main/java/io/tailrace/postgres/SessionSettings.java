@@ -61,7 +61,7 @@ public final class SessionSettings {
      * Returns the first statements of each transaction behind a pooler, where {@code default_transaction_*} would take
      * effect too late.
      */
-    static String transactionSql(SessionPurpose purpose, boolean standby) {
+    public static String transactionSql(SessionPurpose purpose, boolean standby) {
         return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"
                 + (purpose == SessionPurpose.WORKER || standby ? "; " : ", READ WRITE; ") + statements(purpose, true);
     }

@@ -29,7 +29,9 @@ public enum Contender {
     /** A plain poller: SELECT FOR UPDATE SKIP LOCKED, work, mark as done, commit. */
     PEER_SKIP_LOCKED("peer-skip-locked", OutboxKind.COMMANDS),
     /** Engine, router and executor in one JVM, from the inserted command to its handler's effect. */
-    TAILRACE_COMMANDS("tailrace-commands", OutboxKind.COMMANDS);
+    TAILRACE_COMMANDS("tailrace-commands", OutboxKind.COMMANDS),
+    /** The same with a handler that shares transactions. */
+    TAILRACE_COMMANDS_SHARED("tailrace-commands-shared", OutboxKind.COMMANDS);
 
     public static final List<Contender> CAPTURE =
             List.of(LIMIT_READ, LIMIT_READ_PRODUCE, PEER_EVENTROUTER, TAILRACE_TABLE, TAILRACE_MESSAGE);
@@ -39,7 +41,8 @@ public enum Contender {
 
     public static final List<Contender> LATENCY = List.of(PEER_EVENTROUTER, TAILRACE_WHOLE);
 
-    public static final List<Contender> COMMANDS = List.of(PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS);
+    public static final List<Contender> COMMANDS =
+            List.of(PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED);
 
     /** The storage from which a contender reads its rows. */
     public enum OutboxKind {
@@ -73,7 +76,8 @@ public enum Contender {
     /** The output topic; empty if the contender only reads, or runs commands. */
     public Optional<String> topic(BenchmarkDatabase database) {
         return switch (this) {
-            case LIMIT_READ, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS -> Optional.empty();
+            case LIMIT_READ, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
+                Optional.empty();
             case LIMIT_READ_PRODUCE, LIMIT_COPY -> Optional.of(database.limitTopic());
             case PEER_EVENTROUTER -> Optional.of(database.peerTopic());
             case TAILRACE_TABLE, TAILRACE_MESSAGE -> Optional.of(database.rawTopic());
@@ -110,7 +114,8 @@ public enum Contender {
                     TAILRACE_ROUTER,
                     TAILRACE_ROUTER_UNAUDITED,
                     TAILRACE_WHOLE,
-                    TAILRACE_COMMANDS -> true;
+                    TAILRACE_COMMANDS,
+                    TAILRACE_COMMANDS_SHARED -> true;
         };
     }
 

@@ -49,7 +49,9 @@ interface ContenderPipeline extends AutoCloseable {
             case TAILRACE_ROUTER -> tailrace.get().withRouter();
             case TAILRACE_ROUTER_UNAUDITED -> tailrace.get().withoutAudit().withRouter();
             case TAILRACE_WHOLE -> tailrace.get().withEngine().withRouter();
-            case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor();
+            case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor(false);
+            case TAILRACE_COMMANDS_SHARED ->
+                tailrace.get().withEngine().withRouter().withExecutor(true);
         };
     }
 

@@ -71,9 +71,10 @@ final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
-    TailracePipeline withExecutor() {
+    TailracePipeline withExecutor(boolean sharesTransaction) {
+        Handlers handlers = Handlers.of(new ReminderHandler(new CommandWork(), sharesTransaction));
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        parts.add(new CommandExecutor(config(), Handlers.of(new ReminderHandler()), registry, Clock.systemUTC()));
+        parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
         delivered = () -> count(registry.find("tailrace.executor.processed")
                 .tag("outcome", "completed")
                 .counter());
@@ -111,9 +112,7 @@ final class TailracePipeline implements ContenderPipeline {
         return ConfigReader.readOrThrow(file.root());
     }
 
-    private static final class ReminderHandler implements CommandHandler {
-
-        private final CommandWork work = new CommandWork();
+    private record ReminderHandler(CommandWork work, boolean sharesTransaction) implements CommandHandler {
 
         @Override
         public Set<String> names() {

@@ -94,7 +94,7 @@ final class CommandSql {
             case PEER_SKIP_LOCKED ->
                 "INSERT INTO job (key, payload, run_at) SELECT %s, (%s)::json, clock_timestamp() FROM %s"
                         .formatted(key, payload, numbers);
-            case TAILRACE_COMMANDS ->
+            case TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
                 "INSERT INTO %s (command_name, ordering_key, payload) SELECT %s, %s, (%s)::json FROM %s"
                         .formatted(COMMANDS, NAME, key, payload, numbers);
             default -> throw new IllegalArgumentException(contender.text() + " runs no commands");

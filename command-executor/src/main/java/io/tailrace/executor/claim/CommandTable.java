@@ -42,10 +42,12 @@ public final class CommandTable extends RowTable {
 
     @Override
     public Claim claim(Connection connection, ClaimRequest request) throws SQLException {
+        Sql.RowMapper<ClaimedRow> content =
+                row -> readCommand(row, readProgress(row, Sql.nullableLong(row, "row_max_attempts")));
         return Sql.one(
                 connection,
                 claimSql,
-                row -> readClaim(row, request, row.getString("detail"), CommandTable::readCommand),
+                row -> readClaim(row, request, row.getString("detail"), content),
                 request.id(),
                 request.source(),
                 Sql.text(request.orderingKey()),
@@ -137,7 +139,7 @@ public final class CommandTable extends RowTable {
         return stamp(connection, function, List.of(claim.id()), claim, values);
     }
 
-    private static ClaimedRow readCommand(ResultSet row) throws SQLException {
+    static ClaimedRow readCommand(ResultSet row, ClaimedRow.Progress progress) throws SQLException {
         String text = row.getString("row_payload");
         byte[] binary = row.getBytes("row_binary");
         String contentType = row.getString("row_content_type");
@@ -155,7 +157,7 @@ public final class CommandTable extends RowTable {
                 contentType != null ? contentType : binary != null ? "application/octet-stream" : "application/json",
                 row.getString("row_headers"),
                 origin,
-                readProgress(row, Sql.nullableLong(row, "row_max_attempts")),
+                progress,
                 row.getLong("lag_ms"));
     }
 }

@@ -1,9 +1,11 @@
 package io.tailrace.executor.consumer;
 
 import java.util.ArrayDeque;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,9 @@ final class KeyQueue implements QueueProcessor.QueueView {
     private final KeyedWorkerPool owner;
     private final ArrayDeque<RowTask> tasks = new ArrayDeque<>();
     private volatile @Nullable RowTask current;
+
+    /** Further queues that the worker of this queue has taken. */
+    final List<KeyQueue> borrowed = new ArrayList<>();
 
     /** Identifies a queue by partition assignment and {@link DueRecord#queueKey}. */
     record Id(PartitionAssignment assignment, Object queueKey) {
@@ -53,7 +58,7 @@ final class KeyQueue implements QueueProcessor.QueueView {
     }
 
     /** Removes the finished rows and marks the queue as no longer taken. */
-    void release(List<RowTask> finished) {
+    void release(Set<RowTask> finished) {
         remove(finished);
         current = null;
     }
@@ -83,16 +88,25 @@ final class KeyQueue implements QueueProcessor.QueueView {
     }
 
     @Override
+    public List<RowTask> collect(int limit, Predicate<RowTask> eligible) {
+        return owner.collect(this, limit, eligible);
+    }
+
+    List<RowTask> leading(int limit, Predicate<RowTask> eligible) {
+        return tasks.stream().limit(limit).takeWhile(eligible).toList();
+    }
+
+    @Override
     public boolean canContinue() {
         return owner.canContinue(assignment());
     }
 
     /** Avoids scanning a long queue in the usual case that only the head finished. */
-    private void remove(List<RowTask> finished) {
-        if (finished.size() == 1 && finished.get(0) == tasks.peekFirst()) {
+    private void remove(Set<RowTask> finished) {
+        if (finished.size() == 1 && finished.contains(tasks.getFirst())) {
             tasks.removeFirst();
         } else if (!finished.isEmpty()) {
-            tasks.removeIf(new HashSet<>(finished)::contains);
+            tasks.removeIf(finished::contains);
         }
     }
 

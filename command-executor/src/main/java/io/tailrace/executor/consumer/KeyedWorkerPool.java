@@ -5,9 +5,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -30,6 +32,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** A row that crashes the process does so quickly. The limit keeps a slow row from stalling its partition. */
     private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * More than a partition has queued at a time. A crash rolls back a whole shared transaction, so isolation would never
+     * reach a row at its end that causes the crash.
+     */
+    private static final int UNSHARED_AFTER_CRASH = 2_000;
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
     private final ReadyQueues readyQueues = new ReadyQueues();
@@ -69,7 +77,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
             return;
         }
         for (DueRecord record : records) {
-            add(new RowTask(record, assignment, this), false);
+            RowTask task = new RowTask(record, assignment, this);
+            if (assignment.unsharedRows > 0) {
+                assignment.unsharedRows--;
+                task.runAlone();
+            }
+            add(task, false);
         }
         notify();
     }
@@ -113,6 +126,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
      */
     synchronized void startIsolation(PartitionAssignment assignment) {
         assignment.suspects(workers.size());
+        assignment.unsharedRows = UNSHARED_AFTER_CRASH;
     }
 
     private synchronized void endIsolation(PartitionAssignment assignment) {
@@ -194,6 +208,32 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return !paused && isActive(assignment);
     }
 
+    /** See {@link QueueProcessor.QueueView#collect}. */
+    synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
+        List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
+        int spare = Math.min(limit, readyQueues.size() - (workers.size() - running));
+        Iterator<KeyQueue> ready = readyQueues.iterator();
+        for (int i = 0; i < spare && !tasks.isEmpty() && tasks.size() < limit; i++) {
+            KeyQueue queue = ready.next();
+            if (tasks.addAll(queue.leading(limit - tasks.size(), eligible))) {
+                ready.remove();
+                queue.acquire();
+                own.borrowed.add(queue);
+            }
+        }
+        return tasks;
+    }
+
+    private void releaseBorrowed(KeyQueue own, Set<RowTask> finished) {
+        for (KeyQueue queue : own.borrowed) {
+            queue.release(finished);
+            if (isActive(queue.assignment())) {
+                requeue(queue, Duration.ZERO);
+            }
+        }
+        own.borrowed.clear();
+    }
+
     private void runWorker() {
         KeyQueue queue = take();
         while (queue != null) {
@@ -215,8 +255,10 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** Releases a queue and takes the next under one lock. It is often the same queue, so no other worker needs waking. */
     private @Nullable KeyQueue releaseAndTake(KeyQueue queue, QueueProcessor.Outcome outcome) {
         RowTask head = queue.head();
+        Set<RowTask> finished = Set.copyOf(outcome.finished());
         synchronized (this) {
-            queue.release(outcome.finished());
+            releaseBorrowed(queue, finished);
+            queue.release(finished);
             if (isActive(queue.assignment())) {
                 onRunFinished(queue, head);
                 requeue(queue, outcome.retryAfter().orElse(Duration.ZERO));

@@ -26,6 +26,9 @@ final class PartitionAssignment {
     private int suspects;
     private boolean suspectStarted;
 
+    /** How many more submitted rows are excluded from shared transactions. */
+    int unsharedRows;
+
     PartitionAssignment(TopicPartition partition, OffsetTracker watermark) {
         this.partition = partition;
         this.watermark = watermark;

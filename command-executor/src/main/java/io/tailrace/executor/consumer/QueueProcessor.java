@@ -3,6 +3,7 @@ package io.tailrace.executor.consumer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Processes the rows at the front of a key's queue. Workers call it concurrently for different queues. */
 public interface QueueProcessor {
@@ -26,6 +27,12 @@ public interface QueueProcessor {
 
         /** Returns the tasks after the head, in order; empty for an unkeyed row. */
         List<RowTask> following(int limit);
+
+        /**
+         * Returns the leading eligible tasks of this queue, then of ready queues that no idle worker could take. The worker has
+         * those queues too until it returns, and its outcome may finish their tasks.
+         */
+        List<RowTask> collect(int limit, Predicate<RowTask> eligible);
 
         /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
         boolean canContinue();

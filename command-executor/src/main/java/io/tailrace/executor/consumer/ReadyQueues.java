@@ -2,6 +2,7 @@ package io.tailrace.executor.consumer;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,15 @@ final class ReadyQueues {
         lastSuspected = next.assignment();
         runningSuspect = next;
         return next;
+    }
+
+    /** Iterates over the ready queues without the suspects. */
+    Iterator<KeyQueue> iterator() {
+        return ready.iterator();
+    }
+
+    int size() {
+        return ready.size();
     }
 
     boolean hasNext() {

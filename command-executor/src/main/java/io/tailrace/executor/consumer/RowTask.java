@@ -19,6 +19,7 @@ public final class RowTask {
     private final KeyedWorkerPool queues;
     private @Nullable Attachment attachment;
     private int backoffs;
+    private boolean alone;
     private boolean suspect;
     private boolean ranAsSuspect;
 
@@ -42,6 +43,16 @@ public final class RowTask {
 
     boolean hasAttachment() {
         return attachment != null;
+    }
+
+    /** Whether this row is still untried, and cannot have crashed the partition's previous owner. */
+    public boolean mayShareTransaction() {
+        return !alone && !suspect && attachment == null;
+    }
+
+    /** Excludes this row from shared transactions. */
+    public void runAlone() {
+        alone = true;
     }
 
     /** Returns the number of consecutive backoffs. */

@@ -40,6 +40,19 @@ public interface CommandHandler {
     }
 
     /**
+     * Whether commands of a backlog may run several to a transaction, which is much faster. Return true only if the handler
+     * is short and has no effect outside the database.
+     *
+     * <p>Database effects still happen once and in order. But {@code SET LOCAL}, locks and {@code now()} last for the whole
+     * transaction. If any of its commands fails or takes over a second, all are rolled back and run again alone, without
+     * using an attempt. Nothing is shared if the application provides {@link Transactions}, or if an interceptor does not
+     * {@linkplain CommandInterceptor#allowsSharedTransaction allow it}.
+     */
+    default boolean sharesTransaction() {
+        return false;
+    }
+
+    /**
      * Executes one command. On timeout the thread is interrupted, its statement is cancelled, and the run fails.
      *
      * @return the outcome; any result except {@link Result.Success} rolls back the handler's writes

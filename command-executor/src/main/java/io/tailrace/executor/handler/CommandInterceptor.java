@@ -23,6 +23,11 @@ public interface CommandInterceptor {
         return 0;
     }
 
+    /** Whether this interceptor is correct in a {@linkplain CommandHandler#sharesTransaction shared transaction}. */
+    default boolean allowsSharedTransaction() {
+        return false;
+    }
+
     /** The rest of the chain: later interceptors and the handler. */
     @FunctionalInterface
     interface Next {

@@ -27,6 +27,7 @@ public final class Handlers {
     private final List<CommandInterceptor> interceptors;
     private final EventHandlers events;
     private final @Nullable ObjectMapper mapper;
+    private final @Nullable Transactions transactions;
 
     private record Ranged(Versions versions, CommandHandler handler) {}
 
@@ -40,6 +41,7 @@ public final class Handlers {
                 .toList();
         this.events = builder.events.build();
         this.mapper = builder.mapper;
+        this.transactions = builder.transactions;
     }
 
     /** Returns an empty registry. */
@@ -70,6 +72,7 @@ public final class Handlers {
         builder.interceptors.addAll(interceptors);
         builder.events.addAll(events);
         builder.mapper = mapper;
+        builder.transactions = transactions;
         return builder;
     }
 
@@ -128,6 +131,11 @@ public final class Handlers {
         return Optional.ofNullable(mapper);
     }
 
+    /** Returns the application's transaction manager, if it provided one. */
+    public Optional<Transactions> transactions() {
+        return Optional.ofNullable(transactions);
+    }
+
     private static int versionOf(RowName name) {
         return name.version(OptionalInt.empty()).orElse(1);
     }
@@ -141,8 +149,15 @@ public final class Handlers {
         private final List<CommandInterceptor> interceptors = new ArrayList<>();
         private final EventHandlers.Builder events = new EventHandlers.Builder();
         private @Nullable ObjectMapper mapper;
+        private @Nullable Transactions transactions;
 
         private Builder() {}
+
+        /** Runs the handlers of commands and events in the transactions of this manager instead of plain JDBC ones. */
+        public Builder transactions(Transactions manager) {
+            this.transactions = manager;
+            return this;
+        }
 
         /**
          * Adds a command handler.

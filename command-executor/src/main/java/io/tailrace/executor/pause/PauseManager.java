@@ -182,6 +182,14 @@ public final class PauseManager implements AutoCloseable {
         }
     }
 
+    /** Whether the last poll found no pause of this name, and the name is not switched off. */
+    public boolean isKnownToRun(String name) {
+        Map<String, PauseEntry> names = cache;
+        return names != null
+                && !table.isPaused(names, name)
+                && !config.switchedOff().containsKey(name);
+    }
+
     public void onSuccess(String name, boolean probe) {
         synchronized (breakers) {
             CircuitBreaker breaker = breakers.get(name);

@@ -5,6 +5,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.GuardedConnection;
+import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventContext;
@@ -62,11 +63,17 @@ public final class HandlerInvoker {
 
     /** Runs a handler in the claim's transaction. */
     HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim) {
+        return call(handler, connection, claim, timeout);
+    }
+
+    /** @param limit applies if it is shorter than the handler timeout */
+    HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim, Duration limit) {
+        Duration shorter = limit.compareTo(timeout) < 0 ? limit : timeout;
         GuardedConnection guarded = new GuardedConnection(connection);
         Invocation call = new Invocation(
-                handler, HandlerContext.of(claim, guarded.handlerConnection(), handler, shared), interceptors);
+                handler, HandlerContext.of(claim, guarded.handlerConnection(), handler, shared), connection);
         try {
-            return call.run(() -> watchdog.watch(connection, timeout, claim.id(), claim.name()));
+            return call.run(() -> watchdog.watch(connection, shorter, claim.id(), claim.name()));
         } finally {
             guarded.invalidate();
         }
@@ -74,7 +81,7 @@ public final class HandlerInvoker {
 
     /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
     HandlerOutcome callExternal(ExternalHandler handler, Claim claim, ExternalLease lease) {
-        Invocation call = new Invocation(handler, HandlerContext.of(claim, null, handler, shared), List.of());
+        Invocation call = new Invocation(handler, HandlerContext.of(claim, null, handler, shared), null);
         Duration limit = timeoutOf(handler);
         Future<?> renewal = watchdog.scheduleRenewal(lease.checkInterval(), lease::renewWhenDue);
         try {
@@ -105,15 +112,15 @@ public final class HandlerInvoker {
 
         private final CommandHandler handler;
         private final HandlerContext context;
-        private final List<CommandInterceptor> chain;
+        private final @Nullable Connection connection;
         private HandlerWatchdog.AbortReason abortReason = HandlerWatchdog.AbortReason.NONE;
         private boolean started;
         private boolean interrupted;
 
-        Invocation(CommandHandler handler, HandlerContext context, List<CommandInterceptor> chain) {
+        Invocation(CommandHandler handler, HandlerContext context, @Nullable Connection connection) {
             this.handler = handler;
             this.context = context;
-            this.chain = chain;
+            this.connection = connection;
         }
 
         HandlerOutcome run(Supplier<HandlerWatchdog.WatchedRun> startTimeout) {
@@ -165,7 +172,11 @@ public final class HandlerInvoker {
             long start = System.nanoTime();
             started = true;
             try {
-                return proceed(0);
+                Result result = proceed(0);
+                if (connection != null && result instanceof Result.Success) {
+                    ManagedConnection.flush(connection);
+                }
+                return result;
             } catch (InterruptedException e) {
                 interrupted = true;
                 throw e;
@@ -177,10 +188,10 @@ public final class HandlerInvoker {
         }
 
         private Result proceed(int index) throws Exception {
-            if (index == chain.size()) {
+            if (connection == null || index == interceptors.size()) {
                 return requireResult(handler, handler.handle(context));
             }
-            CommandInterceptor interceptor = chain.get(index);
+            CommandInterceptor interceptor = interceptors.get(index);
             return requireResult(interceptor, interceptor.around(context, () -> proceed(index + 1)));
         }
     }

@@ -33,7 +33,10 @@ final class OutcomeLog {
 
     void rowGone(RowTask task, Claim claim) {
         count(task.record().name(), Outcome.ROW_GONE);
-        LOG.warn("Command has no row, its transaction is {}: {}", claim.detail(), task.record());
+        LOG.warn(
+                "A due command is not in its table and becomes a dead letter; the inserting transaction is {}: {}",
+                claim.detail(),
+                task.record());
     }
 
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {

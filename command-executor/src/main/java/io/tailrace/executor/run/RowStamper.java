@@ -5,6 +5,7 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
@@ -48,17 +49,18 @@ final class RowStamper {
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
-    RowStamper(WorkerContext channel) {
+    RowStamper(WorkerContext channel, OutcomeLog log) {
         this.table = channel.table();
         this.replies = channel.replies();
         this.settings = channel.rules();
         this.metrics = channel.metrics();
-        this.log = new OutcomeLog(channel);
+        this.log = log;
     }
 
     /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
     Optional<RowResult> complete(Connection connection, RowTask task, Claim claim, boolean async) throws SQLException {
-        boolean committed = settings.secrets().needsScrub(claim.name())
+        // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
+        boolean committed = settings.secrets().needsScrub(claim.name()) || ManagedConnection.isManaged(connection)
                 ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
                 : table.completeAndCommit(connection, claim, async);
         if (!committed) {

@@ -3,9 +3,11 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.run.RowResult.Commit;
 import java.sql.Connection;
@@ -30,6 +32,7 @@ public final class RowWorker implements QueueProcessor {
     private static final RowDecision OUTAGE = new RowDecision.ClaimAgain(BackoffReason.OUTAGE);
 
     private final WorkerContext channel;
+    private final SharedTransactionRunner shared;
     private final RowClaimer claimer;
     private final HandlerInvoker invoker;
     private final RowStamper outcomes;
@@ -45,11 +48,17 @@ public final class RowWorker implements QueueProcessor {
         this.diagnostics = new ClaimDiagnostics(
                 channel.table(), channel.database(), channel.rules().config().handlerTimeout());
         this.claimer = new RowClaimer(channel, suspects, diagnostics);
-        this.outcomes = new RowStamper(channel);
+        OutcomeLog log = new OutcomeLog(channel);
+        this.outcomes = new RowStamper(channel, log);
+        this.shared = new SharedTransactionRunner(channel, invoker, log);
     }
 
     @Override
     public Outcome run(QueueView queue) {
+        return shared.run(queue).orElseGet(() -> runOneByOne(queue));
+    }
+
+    private Outcome runOneByOne(QueueView queue) {
         KeyBatch batch = new KeyBatch(queue);
         if (ClaimState.of(batch.current()).external == null) {
             withConnection(batch, this::processAll);
@@ -134,7 +143,9 @@ public final class RowWorker implements QueueProcessor {
                 && diagnostics.isOutage(outcome.thrown(), decisionInputs);
         RowDecision decision = breakers.onFailure(
                 outage ? OUTAGE : FailurePolicy.afterRun(outcome, rollbackError, decisionInputs), claim, probe);
-        if (rollbackError == null && !(decision instanceof RowDecision.ClaimAgain)) {
+        // A savepoint does not undo the entities and callbacks that a transaction manager holds.
+        boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
+        if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
             try {
                 return outcomes.stamp(connection, batch, claim, decision);
             } catch (SQLException error) {
@@ -226,7 +237,10 @@ public final class RowWorker implements QueueProcessor {
     private void withConnection(KeyBatch batch, BatchAction action) {
         Connection connection;
         try {
-            connection = channel.pool().getConnection();
+            Optional<Transactions> manager = channel.handling().handlers().transactions();
+            connection = manager.isPresent()
+                    ? ManagedConnection.open(manager.get(), channel.pool())
+                    : channel.pool().getConnection();
         } catch (SQLException error) {
             channel.database().markDown(error);
             batch.add(backOff(batch.current(), BackoffReason.LOST));

@@ -1,0 +1,107 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.executor.handler.Transactions;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.SessionSettings;
+import io.tailrace.postgres.Sql;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Presents the application's {@link Transactions} as one JDBC connection, so that a worker needs no second code path.
+ * The first use begins a transaction; {@code commit}, {@code rollback} and {@code close} end it. One worker uses it, and
+ * the watchdog may cancel its statement.
+ */
+public final class ManagedConnection implements InvocationHandler {
+
+    /** The connection may come from the application's pool, with any defaults. */
+    private static final String SETTINGS = SessionSettings.transactionSql(SessionPurpose.WORKER, false);
+
+    private final Transactions manager;
+    private final DataSource pool;
+    private volatile Transactions.@Nullable Transaction current;
+
+    private ManagedConnection(Transactions manager, DataSource pool) {
+        this.manager = manager;
+        this.pool = pool;
+    }
+
+    public static Connection open(Transactions manager, DataSource pool) throws SQLException {
+        ManagedConnection handler = new ManagedConnection(manager, pool);
+        // Fails here, like a pool, if the database is down.
+        handler.begin();
+        return (Connection) Proxy.newProxyInstance(
+                ManagedConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, handler);
+    }
+
+    public static boolean isManaged(Connection connection) {
+        return Proxy.isProxyClass(connection.getClass())
+                && Proxy.getInvocationHandler(connection) instanceof ManagedConnection;
+    }
+
+    /** Writes the handler's buffered changes. Does nothing on a plain connection. */
+    public static void flush(Connection connection) throws SQLException {
+        if (isManaged(connection)) {
+            ((ManagedConnection) Proxy.getInvocationHandler(connection)).begin().flush();
+        }
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+        String name = method.getName();
+        if (arguments == null && (name.equals("commit") || name.equals("rollback") || name.equals("close"))) {
+            end(name.equals("commit"));
+            return null;
+        }
+        if (name.equals("isClosed") && current == null) {
+            return false;
+        }
+        try {
+            return method.invoke(method.getDeclaringClass() == Object.class ? this : begin().connection(), arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
+    }
+
+    private Transactions.Transaction begin() throws SQLException {
+        Transactions.Transaction transaction = current;
+        if (transaction != null) {
+            return transaction;
+        }
+        try {
+            transaction = manager.begin(pool);
+            current = transaction;
+            if (transaction.connection().getAutoCommit()) {
+                throw new SQLException(
+                        manager.getClass().getName() + " must turn autocommit off when it begins a transaction");
+            }
+            Sql.run(transaction.connection(), SETTINGS);
+            return transaction;
+        } catch (SQLException | RuntimeException e) {
+            end(false);
+            throw asSqlException(e);
+        }
+    }
+
+    private void end(boolean commit) throws SQLException {
+        try (Transactions.Transaction transaction = current) {
+            current = null;
+            if (commit && transaction != null) {
+                transaction.commit();
+            }
+        } catch (RuntimeException e) {
+            throw asSqlException(e);
+        }
+    }
+
+    /** Frameworks wrap the driver's error. {@link HandlerErrorKind} finds it among the causes. */
+    private static SQLException asSqlException(Exception error) {
+        return error instanceof SQLException sql ? sql : new SQLException(error.getMessage(), error);
+    }
+}

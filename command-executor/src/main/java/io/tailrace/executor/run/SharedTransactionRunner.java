@@ -1,0 +1,157 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.SharedClaim;
+import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.consumer.QueueProcessor;
+import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.ExternalHandler;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a backlog of commands several to a transaction, if their handlers {@linkplain CommandHandler#sharesTransaction
+ * allow it}.
+ *
+ * <p>Only success is decided here. Anything else rolls the transaction back without using an attempt, and {@link
+ * RowWorker} then runs those commands one by one. That also resolves a commit in doubt. Thread-safe.
+ */
+final class SharedTransactionRunner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SharedTransactionRunner.class);
+
+    /** Each key takes a lock, and PostgreSQL reserves 64 for a transaction by default. */
+    private static final int MAX_ROWS = 50;
+
+    /** No further handler starts after this time. */
+    private static final Duration MAX_DURATION = Duration.ofMillis(100);
+
+    /** A slower handler is interrupted, because it delays the other keys. */
+    private static final Duration HANDLER_TIMEOUT = Duration.ofSeconds(1);
+
+    /** How long nothing is shared after the smallest transaction has failed. */
+    private static final Duration COOL_DOWN = Duration.ofSeconds(10);
+
+    private final WorkerContext channel;
+    private final HandlerInvoker invoker;
+    private final OutcomeLog log;
+    private final boolean enabled;
+
+    /** Halves after a rollback and grows by one after a commit. Guarded by this, as is the end of the cool-down. */
+    private int size = MAX_ROWS;
+
+    private long coolDownEndNanos = System.nanoTime();
+
+    SharedTransactionRunner(WorkerContext channel, HandlerInvoker invoker, OutcomeLog log) {
+        this.channel = channel;
+        this.invoker = invoker;
+        this.log = log;
+        ChannelHandlers handlers = channel.handling();
+        this.enabled = handlers.channel().equals(Topics.COMMANDS)
+                && handlers.handlers().transactions().isEmpty()
+                && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
+    }
+
+    /** Returns the completed tasks of this and other queues. Empty if there is nothing to share, and the head must run alone. */
+    Optional<QueueProcessor.Outcome> run(QueueProcessor.QueueView queue) {
+        if (!enabled || !isEligible(queue.head())) {
+            return Optional.empty();
+        }
+        List<RowTask> tasks = queue.collect(limit(), this::isEligible);
+        if (tasks.size() < 2) {
+            return Optional.empty();
+        }
+        Map<RowTask, Claim> ran = new LinkedHashMap<>();
+        boolean committed = false;
+        // The pool rolls back what is not committed.
+        try (Connection connection = channel.pool().getConnection()) {
+            SharedClaim claims = new SharedClaim(
+                    connection,
+                    channel.table(),
+                    tasks.stream().map(task -> task.record().row()).toList());
+            committed = runHandlers(connection, claims, tasks, ran) && claims.completeAndCommit();
+        } catch (SQLException e) {
+            LOG.debug("A shared transaction failed; its commands run one by one: sqlState={}", e.getSQLState());
+            tasks.forEach(RowTask::runAlone);
+        }
+        resize(committed);
+        if (!committed) {
+            ran.clear();
+        }
+        ran.forEach(this::onCommitted);
+        return Optional.of(QueueProcessor.Outcome.finished(List.copyOf(ran.keySet())));
+    }
+
+    /** Returns false at the first handler that does not succeed. */
+    private boolean runHandlers(
+            Connection connection, SharedClaim claims, List<RowTask> tasks, Map<RowTask, Claim> ran) {
+        long deadline = System.nanoTime() + MAX_DURATION.toNanos();
+        Set<String> skippedKeys = new HashSet<>();
+        for (RowTask task : tasks) {
+            if (System.nanoTime() - deadline > 0 || task.isRevoked()) {
+                break;
+            }
+            // Each command gets one try in a shared transaction.
+            task.runAlone();
+            String key = task.record().row().orderingKey();
+            Optional<Claim> taken = skippedKeys.contains(key)
+                    ? Optional.empty()
+                    : claims.take(task.record().row(), task.record().name());
+            if (taken.isEmpty()) {
+                Optional.ofNullable(key).ifPresent(skippedKeys::add);
+                continue;
+            }
+            Claim claim = taken.get();
+            CommandHandler handler = channel.handling().findHandler(claim).orElseThrow();
+            if (!invoker.call(handler, connection, claim, HANDLER_TIMEOUT).isSuccess()) {
+                return false;
+            }
+            ran.put(task, claim);
+        }
+        return true;
+    }
+
+    private void onCommitted(RowTask task, Claim claim) {
+        channel.metrics().recordDueLag(claim.requireRow().lagMillis());
+        channel.pauses().onSuccess(claim.name(), false);
+        log.completed(claim);
+        task.settle();
+    }
+
+    private boolean isEligible(RowTask task) {
+        DueRecord record = task.record();
+        if (!task.mayShareTransaction() || record.isFromLane() || record.row().rejected()) {
+            return false;
+        }
+        String name = record.name();
+        CommandHandler handler = channel.handling().handlers().find(name).orElse(null);
+        return handler != null
+                && handler.sharesTransaction()
+                && !(handler instanceof ExternalHandler)
+                && channel.pauses().isKnownToRun(name)
+                && !channel.rules().secrets().needsScrub(name);
+    }
+
+    private synchronized int limit() {
+        return System.nanoTime() - coolDownEndNanos >= 0 ? size : 1;
+    }
+
+    private synchronized void resize(boolean committed) {
+        if (!committed && size == 2) {
+            coolDownEndNanos = System.nanoTime() + COOL_DOWN.toNanos();
+        }
+        size = committed ? Math.min(MAX_ROWS, size + 1) : Math.max(2, size / 2);
+    }
+}
