@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
+import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.engine.source.SlotStats;
-import io.tailrace.engine.wal.WalLocation;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -48,9 +48,9 @@ final class ChannelWorkers implements AutoCloseable {
     private final KeyedWorkerPool queues;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
-    private volatile @Nullable WorkerContext channel;
+    private volatile @Nullable WorkerContext context;
     private volatile @Nullable ReplyProducer replyWriter;
-    private volatile @Nullable ExecutorConsumer intake;
+    private volatile @Nullable ExecutorConsumer startedConsumer;
 
     ChannelWorkers(TailraceConfig config, String name, ExecutorMetrics metrics) {
         this.config = config;
@@ -64,11 +64,11 @@ final class ChannelWorkers implements AutoCloseable {
      *
      * @throws io.tailrace.contract.StartRefused when the database lacks something that an operator must provide
      */
-    void open(RowTable table, ChannelHandlers handling, RowSecrets secrets, Clock clock) {
+    void open(RowTable table, ChannelHandlers channelHandlers, RowSecrets secrets, Clock clock) {
         ExecutorConfig executor = config.executor();
         Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
         HikariDataSource pool = closeOnStop(ExecutorPool.open(config, ExecutorPool.transactionLimit(executor)));
-        DeadLetterAckRecorder announcer = closeOnStop(new DeadLetterAckRecorder(pool, table));
+        DeadLetterAckRecorder ackRecorder = closeOnStop(new DeadLetterAckRecorder(pool, table));
         ReplyProducer writer =
                 closeOnStop(new ReplyProducer(config, config.topicNames().retry(name), metrics, sessionTimeout));
         replyWriter = writer;
@@ -79,18 +79,18 @@ final class ChannelWorkers implements AutoCloseable {
         PauseTable pauseTable = new PauseTable(config.source().tables(), name);
         String rows = name.equals(Topics.COMMANDS) ? "Commands" : "Events of " + name;
         PauseManager pauses =
-                closeOnStop(new PauseManager(pool, pauseTable, handling::hasHandler, executor, metrics, rows));
-        RunSettings rules = new RunSettings(executor, secrets, clock, Math::random);
-        ReplySender replies = new ReplySender(writer, announcer, metrics, sessionTimeout);
+                closeOnStop(new PauseManager(pool, pauseTable, channelHandlers::hasHandler, executor, metrics, rows));
+        RunSettings settings = new RunSettings(executor, secrets, clock, Math::random);
+        ReplySender replies = new ReplySender(writer, ackRecorder, metrics, sessionTimeout);
         WorkerContext shared = new WorkerContext(
-                pool, table, handling, rules, database, pauses, replies, new MissingGrants(), metrics);
-        channel = shared;
+                pool, table, channelHandlers, settings, database, pauses, replies, new MissingGrants(), metrics);
+        context = shared;
         HandlerInvoker handlers = new HandlerInvoker(
                 watchdog,
                 config.source(),
                 config.outbox().mode(),
                 executor.handlerTimeout(),
-                handling,
+                channelHandlers,
                 metrics::recordDuration);
         metrics.registerBusyWorkers(queues::busyWorkers);
         metrics.registerStuckHandlers(watchdog::stuckCount);
@@ -100,20 +100,20 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     /** Joins the consumer group. */
-    void consume(TailraceConfig memberConfig, ConsumerSpec feed) {
-        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(memberConfig, feed, queues, metrics));
+    void consume(TailraceConfig memberConfig, ConsumerSpec consumerSpec) {
+        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(memberConfig, consumerSpec, queues, metrics));
         consumer.start();
-        intake = consumer;
+        startedConsumer = consumer;
     }
 
     /** Null before {@link #consume}. */
     @Nullable
-    ExecutorConsumer intake() {
-        return intake;
+    ExecutorConsumer startedConsumer() {
+        return startedConsumer;
     }
 
     HikariDataSource pool() {
-        return Objects.requireNonNull(channel).pool();
+        return Objects.requireNonNull(context).pool();
     }
 
     /** Closes the resource with the workers, in reverse order. */
@@ -124,8 +124,8 @@ final class ChannelWorkers implements AutoCloseable {
 
     /** The first problem of the database, the consumer or the handlers. */
     Health health() {
-        WorkerContext shared = channel;
-        ExecutorConsumer consumer = intake;
+        WorkerContext shared = context;
+        ExecutorConsumer consumer = startedConsumer;
         if (shared == null || consumer == null) {
             return new Health(Health.State.STARTING, "");
         }

@@ -151,7 +151,7 @@ public final class CommandExecutor implements Part {
             events.closeAsync();
         }
         workers.close();
-        if (workers.intake() != null) {
+        if (workers.startedConsumer() != null) {
             CheckpointWriter.saveAtShutdown(config, CheckpointWriter.executorCheckpoints(config));
             LOG.info("Executor stopped: source={}", config.source().name());
         }
@@ -213,7 +213,7 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private synchronized void joinGroup(PeerDiscovery sets, ConsumerSpec feed) {
+    private synchronized void joinGroup(PeerDiscovery sets, ConsumerSpec consumerSpec) {
         if (ownHealth.state() == State.STOPPED) {
             return;
         }
@@ -226,7 +226,7 @@ public final class CommandExecutor implements Part {
                     .start();
         }
         workers.closeOnStop(new CheckpointWriter(config));
-        workers.consume(sets.memberConfig(), feed);
+        workers.consume(sets.memberConfig(), consumerSpec);
         sets.start();
         SubscriptionExecutors events = subscriptions;
         if (events != null) {

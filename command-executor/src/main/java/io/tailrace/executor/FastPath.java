@@ -64,7 +64,7 @@ public final class FastPath implements AutoCloseable {
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
     private final SingleRowRunner runner;
-    private final EventChannelHandlers handling;
+    private final EventChannelHandlers channelHandlers;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final FastPathMetrics metrics;
 
@@ -129,15 +129,20 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
-        this.handling = new EventChannelHandlers(subscription, handlers, claim -> {
+        this.channelHandlers = new EventChannelHandlers(subscription, handlers, claim -> {
             throw new IllegalStateException("an event read from the outbox cannot have an omitted payload: "
                     + claim.request().id());
         });
         this.runner = new SingleRowRunner(
                 new InboxTable(subscription, config.source().tables(), ExecutorPool.transactionLimit(executor)),
-                handling,
+                channelHandlers,
                 new HandlerInvoker(
-                        watchdog, config.source(), config.outbox().mode(), timeout, handling, metrics::recordDuration),
+                        watchdog,
+                        config.source(),
+                        config.outbox().mode(),
+                        timeout,
+                        channelHandlers,
+                        metrics::recordDuration),
                 new RunSettings(executor, RowSecrets.ofEvents(config), clock, () -> 0.5),
                 Connection::commit);
     }
@@ -216,7 +221,7 @@ public final class FastPath implements AutoCloseable {
         boolean subscribed = event.name()
                 .filter(name -> subscription.takes(name, event.content().version()))
                 .isPresent();
-        boolean hasHandler = handling.find(event.content()).isPresent()
+        boolean hasHandler = channelHandlers.find(event.content()).isPresent()
                 && !subscription.missing().switchedOff().containsKey(eventName);
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
@@ -230,7 +235,7 @@ public final class FastPath implements AutoCloseable {
                     ? toDispatched(id, runner.run(connection, request(loaded.get())))
                     : withOutcome(id, Outcome.NOT_FOUND);
         };
-        Optional<Transactions> manager = handling.handlers().transactions();
+        Optional<Transactions> manager = channelHandlers.handlers().transactions();
         try {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
@@ -256,8 +261,8 @@ public final class FastPath implements AutoCloseable {
                         : new Dispatched(
                                 id,
                                 Outcome.FAILED,
-                                Optional.of(result.trail()
-                                        .map(trail -> trail.errorClass() + ": " + trail.message())
+                                Optional.of(result.errorDetails()
+                                        .map(errorDetails -> errorDetails.errorClass() + ": " + errorDetails.message())
                                         .orElse("the connection was lost")));
             case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
             case BUSY -> withOutcome(id, Outcome.RUNNING);

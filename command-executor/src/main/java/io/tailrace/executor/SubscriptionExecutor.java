@@ -234,7 +234,7 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private synchronized SubscriptionOffsets offsets(Admin admin) {
         String group = patterns.group();
-        ExecutorConsumer reader = workers.intake();
+        ExecutorConsumer reader = workers.startedConsumer();
         return new SubscriptionOffsets(
                 config,
                 group,
@@ -274,7 +274,7 @@ final class SubscriptionExecutor implements AutoCloseable {
                 clock.millis() - retention.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }
 
-    private ConsumerSpec feed() {
+    private ConsumerSpec consumerSpec() {
         return ConsumerSpec.ofSubscription(
                 config,
                 subscription,
@@ -285,8 +285,8 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     private synchronized void consume(List<String> initialized) {
         topics = List.copyOf(initialized);
-        if (workers.intake() == null && stopping.getCount() > 0) {
-            workers.consume(config, feed());
+        if (workers.startedConsumer() == null && stopping.getCount() > 0) {
+            workers.consume(config, consumerSpec());
         }
     }
 

@@ -53,8 +53,8 @@ final class EngineFaults {
     }
 
     ProofProcess startEngine() {
-        ChildSettings site = testbed.childSettings(BATCH_SIZES.get(random.nextInt(BATCH_SIZES.size())));
-        return testbed.start("engine-%04d".formatted(++started), main, HEAP, site.arguments());
+        ChildSettings settings = testbed.childSettings(BATCH_SIZES.get(random.nextInt(BATCH_SIZES.size())));
+        return testbed.start("engine-%04d".formatted(++started), main, HEAP, settings.arguments());
     }
 
     /** How often an engine halted itself and was restarted. */

@@ -64,7 +64,7 @@ public final class ProofProcess extends JavaProcess {
     }
 
     /** Makes the child block when it reaches the step for the n-th time, and waits for that. {@link ParentChannel#GO} unblocks it. */
-    public void blockAt(Enum<?> step, int occurrence, Duration feedInterval, RowFeed feed) throws SQLException {
+    public void blockAt(Enum<?> step, int occurrence, Duration feedInterval, RowFeed consumerSpec) throws SQLException {
         mark();
         send(ParentChannel.STOP + step + " " + occurrence);
         long deadline = System.nanoTime() + timeout.toNanos();
@@ -72,7 +72,7 @@ public final class ProofProcess extends JavaProcess {
             if (System.nanoTime() - deadline > 0) {
                 throw failure("did not reach %s within %d s".formatted(step, timeout.toSeconds()));
             }
-            feed.allowRows();
+            consumerSpec.allowRows();
         }
     }
 

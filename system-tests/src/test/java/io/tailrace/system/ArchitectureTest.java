@@ -203,7 +203,7 @@ class ArchitectureTest {
         noClasses()
                 .that(inMainCode())
                 .and()
-                .resideOutsideOfPackages(ROOT + "engine.wal..", ROOT + "proof.child..")
+                .resideOutsideOfPackages(ROOT + "engine.debezium..", ROOT + "proof.child..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.debezium..")

@@ -230,10 +230,10 @@ class SecretLeakTest {
 
     /** Asserts that the event is complete at its destination and redacted in the audit feed. */
     private void assertDelivered(UUID id) {
-        String feed = pipeline.topics().auditFeed();
+        String consumerSpec = pipeline.topics().auditFeed();
         ConsumerRecord<byte[], byte[]> copy = stack
                 .reader()
-                .await("copy of " + id, read -> read.stream().anyMatch(each -> hasId(id, each)), TIMEOUT, feed)
+                .await("copy of " + id, read -> read.stream().anyMatch(each -> hasId(id, each)), TIMEOUT, consumerSpec)
                 .stream()
                 .filter(each -> hasId(id, each))
                 .findFirst()

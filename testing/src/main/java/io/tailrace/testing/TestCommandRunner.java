@@ -154,7 +154,7 @@ final class TestCommandRunner {
                 Optional.ofNullable(row.key()),
                 row.attempts() + 1,
                 toRunOutcome(outcome),
-                result.trail().map(trail -> trail.errorClass() + ": " + trail.message()),
+                result.errorDetails().map(errorDetails -> errorDetails.errorClass() + ": " + errorDetails.message()),
                 result.reason(),
                 outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row.id()));
     }

@@ -44,9 +44,9 @@ public final class BenchmarkPostgres implements AutoCloseable {
         }
     }
 
-    private DatabaseSetup createDatabase(BenchmarkDatabase site, OutboxKind outbox) {
-        server.createDatabase(site.name());
-        return new DatabaseSetup(site, outbox, new SqlRunner(server.jdbcUrl(site.name())));
+    private DatabaseSetup createDatabase(BenchmarkDatabase settings, OutboxKind outbox) {
+        server.createDatabase(settings.name());
+        return new DatabaseSetup(settings, outbox, new SqlRunner(server.jdbcUrl(settings.name())));
     }
 
     int port() {

@@ -1,6 +1,6 @@
 package io.tailrace.engine.mapping;
 
-import io.tailrace.engine.wal.WalLocation;
+import io.tailrace.engine.debezium.WalLocation;
 import java.util.Optional;
 import java.util.OptionalLong;
 

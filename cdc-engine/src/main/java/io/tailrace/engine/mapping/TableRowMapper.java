@@ -4,7 +4,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.engine.wal.ColumnLayout;
+import io.tailrace.engine.debezium.ColumnLayout;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.util.Objects;

@@ -1,6 +1,9 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.engine.debezium.WalChange;
+import io.tailrace.engine.debezium.WalLocation;
+import io.tailrace.engine.debezium.WalStream;
 import io.tailrace.engine.mapping.CapturedRecord;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.MappedChange;
@@ -8,9 +11,6 @@ import io.tailrace.engine.mapping.MappedChange.ChangeType;
 import io.tailrace.engine.mapping.RecordSizeLimit;
 import io.tailrace.engine.publish.BatchListener.PublishStep;
 import io.tailrace.engine.source.WalPosition;
-import io.tailrace.engine.wal.WalChange;
-import io.tailrace.engine.wal.WalLocation;
-import io.tailrace.engine.wal.WalStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

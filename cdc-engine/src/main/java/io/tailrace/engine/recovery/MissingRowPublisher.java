@@ -1,13 +1,13 @@
 package io.tailrace.engine.recovery;
 
+import io.tailrace.engine.debezium.ColumnLayout;
+import io.tailrace.engine.debezium.WalChange;
+import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.mapping.CaptureSettings;
 import io.tailrace.engine.mapping.CapturedRecord;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.source.MissingRows;
-import io.tailrace.engine.wal.ColumnLayout;
-import io.tailrace.engine.wal.WalChange;
-import io.tailrace.engine.wal.WalLocation;
 import io.tailrace.schema.CapturedColumns;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;

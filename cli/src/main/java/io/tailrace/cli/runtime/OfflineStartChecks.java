@@ -7,7 +7,7 @@ import io.tailrace.cli.config.YamlTree;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.engine.wal.DebeziumSettings;
+import io.tailrace.engine.debezium.DebeziumSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

@@ -76,7 +76,7 @@ final class AssignedPartitions {
     /** Records the consumer's positions. All polled records must have been offered to the watermarks. */
     void advanceTo(Map<TopicPartition, Long> positions) {
         positions.forEach((partition, position) ->
-                findActive(partition).ifPresent(each -> each.watermark().advanceTo(position)));
+                findActive(partition).ifPresent(each -> each.offsetTracker().advanceTo(position)));
     }
 
     /** Pauses newly assigned partitions until they are activated. */
@@ -230,7 +230,7 @@ final class AssignedPartitions {
         Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
         for (TopicPartition partition : partitions) {
             findActive(partition)
-                    .map(assignment -> assignment.watermark().commitMetadata())
+                    .map(assignment -> assignment.offsetTracker().commitMetadata())
                     .map(metadata -> toCommit(partition, metadata.owned(owned)))
                     .filter(current -> !current.equals(committed.get(partition)))
                     .ifPresent(current -> changed.put(partition, current));

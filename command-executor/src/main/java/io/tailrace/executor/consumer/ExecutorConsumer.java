@@ -115,7 +115,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         return config.namespace().executorGroup(Topics.COMMANDS, config.source().name());
     }
 
-    /** Whether the router writes in transactions. Only then can a deleted offset be taken for a transaction marker. */
+    /** Whether the router writes in transactions. If not, a gap in the offsets always means deleted records. */
     public static boolean isTransactional(TailraceConfig config) {
         return config.router().guarantee() == Guarantee.EXACTLY_ONCE;
     }
@@ -245,7 +245,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         records.nextOffsets().forEach((partition, next) -> positions.put(partition, next.offset()));
         partitions.advanceTo(positions);
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
-            assignment.watermark().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
+            assignment.offsetTracker().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
         }
         applyBackpressure(consumer);
         if (System.nanoTime() - nextCommit >= 0) {
@@ -288,12 +288,12 @@ public final class ExecutorConsumer implements AutoCloseable {
         assignment.recordPoll(records.get(0).offset());
         for (ConsumerRecord<byte[], byte[]> record : records) {
             if (!spec.decoder().accepts(record)) {
-                assignment.watermark().skip(record.offset());
+                assignment.offsetTracker().skip(record.offset());
                 continue;
             }
             try {
                 DueRecord row = spec.decoder().decode(record);
-                if (assignment.watermark().offer(row.offset(), row.queueKey(), row.heapBytes())) {
+                if (assignment.offsetTracker().offer(row.offset(), row.queueKey(), row.heapBytes())) {
                     due.add(row);
                 }
             } catch (DueRecordDecoder.MalformedRecordException error) {
@@ -304,7 +304,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     }
 
     private void skipMalformed(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, Exception error) {
-        if (assignment.watermark().skip(record.offset())) {
+        if (assignment.offsetTracker().skip(record.offset())) {
             LOG.error(
                     "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
                     assignment.partition(),
@@ -322,12 +322,12 @@ public final class ExecutorConsumer implements AutoCloseable {
         List<TopicPartition> toResume = new ArrayList<>();
         int unsettled = 0;
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
-            OffsetTracker watermark = assignment.watermark();
-            unsettled += watermark.unsettledCount();
+            OffsetTracker offsetTracker = assignment.offsetTracker();
+            unsettled += offsetTracker.unsettledCount();
             boolean isPaused = paused.contains(assignment.partition());
-            if (!isPaused && (workersPaused || watermark.isFull())) {
+            if (!isPaused && (workersPaused || offsetTracker.isFull())) {
                 toPause.add(assignment.partition());
-            } else if (isPaused && !workersPaused && watermark.hasRoom()) {
+            } else if (isPaused && !workersPaused && offsetTracker.hasRoom()) {
                 toResume.add(assignment.partition());
             }
         }

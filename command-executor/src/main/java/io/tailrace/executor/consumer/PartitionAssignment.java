@@ -17,7 +17,7 @@ final class PartitionAssignment {
     private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final TopicPartition partition;
-    private final OffsetTracker watermark;
+    private final OffsetTracker offsetTracker;
 
     /** Poll times, oldest first, for the age of the oldest unsettled record. Consumer thread only. */
     private final Deque<PolledBatch> batches = new ArrayDeque<>();
@@ -29,17 +29,17 @@ final class PartitionAssignment {
     /** How many more submitted rows are excluded from shared transactions. */
     int unsharedRows;
 
-    PartitionAssignment(TopicPartition partition, OffsetTracker watermark) {
+    PartitionAssignment(TopicPartition partition, OffsetTracker offsetTracker) {
         this.partition = partition;
-        this.watermark = watermark;
+        this.offsetTracker = offsetTracker;
     }
 
     TopicPartition partition() {
         return partition;
     }
 
-    OffsetTracker watermark() {
-        return watermark;
+    OffsetTracker offsetTracker() {
+        return offsetTracker;
     }
 
     boolean isRevoked() {
@@ -88,11 +88,11 @@ final class PartitionAssignment {
 
     /** Returns the {@link System#nanoTime} at which the oldest unsettled record was polled, if there is one. */
     OptionalLong oldestUnsettledNanos() {
-        if (watermark.unsettledCount() == 0) {
+        if (offsetTracker.unsettledCount() == 0) {
             batches.clear();
             return OptionalLong.empty();
         }
-        long position = watermark.commitOffset();
+        long position = offsetTracker.commitOffset();
         PolledBatch oldest = batches.pollFirst();
         for (PolledBatch next = batches.peekFirst();
                 next != null && next.offset <= position;

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Processes the rows at the front of a key's queue. Workers call it concurrently for different queues. */
+/**
+ * Processes the rows at the front of a key's queue; {@code RowWorker} implements it. Workers call it concurrently for
+ * different queues.
+ */
 public interface QueueProcessor {
 
     /**

@@ -66,7 +66,7 @@ public final class RowTask {
 
     /** Allows the committed offset to advance past this record. */
     public void settle() {
-        assignment.watermark().settle(record.offset());
+        assignment.offsetTracker().settle(record.offset());
     }
 
     /**

@@ -49,14 +49,14 @@ public final class ReplyFactory {
      * Builds the reply for a row that failed or was snoozed, and waits for its retry.
      *
      * @param row the claimed row; null if only the stamp is known
-     * @param trail the failure; null for a snooze
+     * @param errorDetails the failure; null for a snooze
      */
     public static ExecutorReply waiting(
-            DueRecord due, @Nullable ClaimedRow row, Stamp stamp, @Nullable ErrorDetails trail) {
+            DueRecord due, @Nullable ClaimedRow row, Stamp stamp, @Nullable ErrorDetails errorDetails) {
         Headers.Builder headers = stampHeaders(due, RecordKind.FAILED, stamp).put(HeaderName.WAIT, stamp.waitMillis());
         putInstant(headers, HeaderName.NOT_BEFORE, stamp.notBeforeMillis());
-        if (trail != null) {
-            putError(headers, trail);
+        if (errorDetails != null) {
+            putError(headers, errorDetails);
         }
         return build(due, row, RecordKind.FAILED, headers);
     }
@@ -141,28 +141,29 @@ public final class ReplyFactory {
     }
 
     /** Builds the reply for a row that was stamped dead. */
-    public static ExecutorReply dead(DueRecord due, ClaimedRow row, Stamp stamp, Reason reason, ErrorDetails trail) {
+    public static ExecutorReply dead(
+            DueRecord due, ClaimedRow row, Stamp stamp, Reason reason, ErrorDetails errorDetails) {
         Headers.Builder headers = stampHeaders(due, RecordKind.DEAD, stamp).put(HeaderName.REASON, reason.text());
-        putError(headers, trail);
+        putError(headers, errorDetails);
         if (due.row().rejected()) {
             // The row was rejected before it reached a handler, so keep the original stage.
             headers.putIfPresent(
                     HeaderName.STAGE, due.headers().text(HeaderName.STAGE).orElse(null));
         }
-        headers.put(HeaderName.ERROR_STACK, trail.stack());
+        headers.put(HeaderName.ERROR_STACK, errorDetails.stack());
         return build(due, row, RecordKind.DEAD, headers);
     }
 
     /** Builds the dead-letter reply for a record whose row does not exist. */
     public static ExecutorReply rowGone(DueRecord due, Claim claim) {
         ClaimRequest row = due.row();
-        ErrorDetails trail =
+        ErrorDetails errorDetails =
                 ErrorDetails.of("RowGone", "the row is not in its table; its transaction is " + claim.detail());
         Headers.Builder headers = baseHeaders(due, RecordKind.DEAD)
                 .put(HeaderName.TURN, row.revision() + 1L)
                 .put(HeaderName.PLACE, row.place().text())
                 .put(HeaderName.REASON, Reason.ROW_GONE.text());
-        putError(headers, trail);
+        putError(headers, errorDetails);
         return build(due, null, RecordKind.DEAD, headers);
     }
 
@@ -195,11 +196,13 @@ public final class ReplyFactory {
     }
 
     /** Formats a failure for the {@code last_error} column. */
-    public static String formatLastError(ErrorDetails trail) {
-        String head = trail.message().isEmpty() ? trail.errorClass() : trail.errorClass() + ": " + trail.message();
-        String text = trail.stack().startsWith(trail.errorClass())
-                ? trail.stack()
-                : trail.stack().isEmpty() ? head : head + "\n" + trail.stack();
+    public static String formatLastError(ErrorDetails errorDetails) {
+        String head = errorDetails.message().isEmpty()
+                ? errorDetails.errorClass()
+                : errorDetails.errorClass() + ": " + errorDetails.message();
+        String text = errorDetails.stack().startsWith(errorDetails.errorClass())
+                ? errorDetails.stack()
+                : errorDetails.stack().isEmpty() ? head : head + "\n" + errorDetails.stack();
         return ErrorDetails.truncate(text, ErrorDetails.MAX_STACK_BYTES);
     }
 
@@ -246,9 +249,11 @@ public final class ReplyFactory {
                 .put(HeaderName.KIND, kind.text());
     }
 
-    private static void putError(Headers.Builder headers, ErrorDetails trail) {
-        headers.put(HeaderName.ERROR_CLASS, ErrorDetails.truncate(trail.errorClass(), ErrorDetails.MAX_MESSAGE_BYTES))
-                .put(HeaderName.ERROR_MESSAGE, trail.message())
+    private static void putError(Headers.Builder headers, ErrorDetails errorDetails) {
+        headers.put(
+                        HeaderName.ERROR_CLASS,
+                        ErrorDetails.truncate(errorDetails.errorClass(), ErrorDetails.MAX_MESSAGE_BYTES))
+                .put(HeaderName.ERROR_MESSAGE, errorDetails.message())
                 .putIfPresent(HeaderName.STAGE, STAGE);
     }
 

@@ -25,12 +25,12 @@ record CircuitBreakerReporter(PauseManager pauses) {
         }
         if (decision instanceof RowDecision.Wait wait
                 && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
-                && wait.trail() != null) {
+                && wait.errorDetails() != null) {
             Duration retryAfter =
                     Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
             String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
-            pauses.onUnavailable(name, key, wait.trail().message(), retryAfter, probe);
-            return probe ? new RowDecision.Pause(name, wait.trail()) : decision;
+            pauses.onUnavailable(name, key, wait.errorDetails().message(), retryAfter, probe);
+            return probe ? new RowDecision.Pause(name, wait.errorDetails()) : decision;
         }
         if (probe && !(decision instanceof RowDecision.ClaimAgain)) {
             pauses.onProbeFailure(name);

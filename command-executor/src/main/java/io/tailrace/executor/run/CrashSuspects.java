@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * too, the failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash
  * costs only one of them an attempt. Thread-safe.
  */
-record CrashSuspects(WorkerContext channel) {
+record CrashSuspects(WorkerContext context) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CrashSuspects.class);
 
@@ -30,7 +30,7 @@ record CrashSuspects(WorkerContext channel) {
 
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
     Claim claim(Connection connection, RowTask task) throws SQLException {
-        RowTable table = channel.table();
+        RowTable table = context.table();
         ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
         if (state.failure != null) {
@@ -54,7 +54,7 @@ record CrashSuspects(WorkerContext channel) {
         if (row.isDead() || !WORKER_DIED_ERROR.equals(progress.error())) {
             return false;
         }
-        RetryPolicy policy = channel.rules().config().policyOf(row.name());
+        RetryPolicy policy = context.settings().config().policyOf(row.name());
         return progress.attempts() >= progress.maxAttempts().orElse(policy.maxAttempts());
     }
 
@@ -65,7 +65,7 @@ record CrashSuspects(WorkerContext channel) {
     /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
     void commitProvisionalFailure(Connection connection, RowTask task, Claim claim, RowDecision.Wait failure)
             throws SQLException {
-        Stamp stamp = RowStamper.write(connection, channel.table(), claim, failure, false);
+        Stamp stamp = RowStamper.write(connection, context.table(), claim, failure, false);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
         ClaimState state = ClaimState.of(task);
         state.failure = stamp;
@@ -91,7 +91,7 @@ record CrashSuspects(WorkerContext channel) {
         if (marked.isEmpty()) {
             return;
         }
-        try (Connection connection = channel.pool().getConnection()) {
+        try (Connection connection = context.pool().getConnection()) {
             for (RowTask task : marked) {
                 refund(connection, task);
             }
@@ -107,7 +107,7 @@ record CrashSuspects(WorkerContext channel) {
     private void refund(Connection connection, RowTask task) throws SQLException {
         ClaimState state = ClaimState.of(task);
         if (state.failure != null && state.beforeFailure != null) {
-            channel.table().refundAttempt(connection, state.failure, state.beforeFailure);
+            context.table().refundAttempt(connection, state.failure, state.beforeFailure);
             connection.commit();
             state.beforeFailure = null;
         }

@@ -32,14 +32,14 @@ final class ExternalRun {
     @Nullable
     RowDecision failure = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
-    ExternalRun(WorkerContext channel, Claim claim, ExternalHandler handler, boolean probe) {
+    ExternalRun(WorkerContext context, Claim claim, ExternalHandler handler, boolean probe) {
         this.claim = claim;
         this.handler = handler;
         this.probe = probe;
         this.lease = new ExternalLease(
-                channel.pool(),
-                channel.table().leases(),
+                context.pool(),
+                context.table().leases(),
                 claim,
-                channel.rules().config().externalLease());
+                context.settings().config().externalLease());
     }
 }

@@ -165,16 +165,16 @@ final class FailurePolicy {
 
     /** Retries an event without a handler once, in case another executor has one. Then it becomes a dead letter. */
     static RowDecision eventHandlerMissing(Inputs inputs) {
-        ErrorDetails trail = ErrorDetails.of(
+        ErrorDetails errorDetails = ErrorDetails.of(
                 HANDLER_MISSING_CLASS,
                 "no handler is registered for " + inputs.row().name());
         int attempts = inputs.row().progress().attempts() + 1;
         return attempts > 1 || inputs.maxAttempts() == 1
-                ? new RowDecision.MarkDead(1, Reason.HANDLER_MISSING, trail)
+                ? new RowDecision.MarkDead(1, Reason.HANDLER_MISSING, errorDetails)
                 : new RowDecision.Wait(
                         1,
                         RetryTime.after(inputs.policy().waitAfter(attempts, inputs.jitter())),
-                        trail,
+                        errorDetails,
                         Outcome.FAILED);
     }
 
@@ -190,11 +190,11 @@ final class FailurePolicy {
     /** For a row that the router could not route. The router's error text may quote the row's secrets. */
     static RowDecision rejectedByRouter(Headers headers, SecretMask mask) {
         Reason reason = headers.reason().orElse(Reason.MALFORMED);
-        ErrorDetails trail = new ErrorDetails(
+        ErrorDetails errorDetails = new ErrorDetails(
                 headers.text(HeaderName.ERROR_CLASS).orElse("Buried"),
                 headers.text(HeaderName.ERROR_MESSAGE).map(mask::apply).orElse(reason.text()),
                 headers.text(HeaderName.ERROR_STACK).map(mask::apply).orElse(""));
-        return new RowDecision.MarkDead(0, reason, trail);
+        return new RowDecision.MarkDead(0, reason, errorDetails);
     }
 
     /** Decides for an event whose payload could not be loaded from the raw topic. */
@@ -217,21 +217,23 @@ final class FailurePolicy {
     }
 
     private static RowDecision afterException(Throwable thrown, Inputs inputs) {
-        ErrorDetails trail = inputs.mask().detailsOf(thrown);
+        ErrorDetails errorDetails = inputs.mask().detailsOf(thrown);
         if (thrown instanceof PayloadUnreadable) {
-            return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, trail);
+            return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
         }
         if (thrown instanceof CommandRejected) {
-            return new RowDecision.MarkDead(1, Reason.REJECTED, trail);
+            return new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
         }
         return HandlerErrorKind.missingGrant(thrown)
                 .map(refusal -> MissingGrants.waitFor(refusal, inputs.mask()))
-                .orElseGet(() -> retryOrGiveUp(trail, inputs));
+                .orElseGet(() -> retryOrGiveUp(errorDetails, inputs));
     }
 
     private static RowDecision afterReturnedFailure(Result.Failure failure, Inputs inputs) {
-        ErrorDetails trail = inputs.mask().detailsOf(RETURNED_FAILURE_CLASS, failure.reason());
-        return failure.retryable() ? retryOrGiveUp(trail, inputs) : new RowDecision.MarkDead(1, Reason.REJECTED, trail);
+        ErrorDetails errorDetails = inputs.mask().detailsOf(RETURNED_FAILURE_CLASS, failure.reason());
+        return failure.retryable()
+                ? retryOrGiveUp(errorDetails, inputs)
+                : new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
     }
 
     private static RowDecision afterSnooze(Instant until, Inputs inputs) {
@@ -247,13 +249,13 @@ final class FailurePolicy {
         return new RowDecision.Wait(0, RetryTime.at(dueAt.toEpochMilli()), null, Outcome.SNOOZED);
     }
 
-    private static RowDecision retryOrGiveUp(ErrorDetails trail, Inputs inputs) {
+    private static RowDecision retryOrGiveUp(ErrorDetails errorDetails, Inputs inputs) {
         int attempts = inputs.row().progress().attempts() + 1;
         if (attempts >= inputs.maxAttempts()) {
-            return new RowDecision.MarkDead(1, Reason.RETRIES_EXHAUSTED, trail);
+            return new RowDecision.MarkDead(1, Reason.RETRIES_EXHAUSTED, errorDetails);
         }
         return new RowDecision.Wait(
-                1, RetryTime.after(inputs.policy().waitAfter(attempts, inputs.jitter())), trail, Outcome.FAILED);
+                1, RetryTime.after(inputs.policy().waitAfter(attempts, inputs.jitter())), errorDetails, Outcome.FAILED);
     }
 
     private static ErrorDetails timeout(Inputs inputs, @Nullable Throwable thrown) {

@@ -50,13 +50,16 @@ public final class HandlerInvoker {
             SourceConfig source,
             OutboxMode outboxMode,
             Duration timeout,
-            ChannelHandlers handling,
+            ChannelHandlers channelHandlers,
             BiConsumer<String, Duration> durations) {
 
         this.watchdog = watchdog;
-        this.interceptors = handling.interceptors();
+        this.interceptors = channelHandlers.interceptors();
         this.shared = new HandlerContext.ChannelSettings(
-                source, outboxMode, handling.channel(), new PayloadReader(handling.upcasters(), handling.mapper()));
+                source,
+                outboxMode,
+                channelHandlers.channel(),
+                new PayloadReader(channelHandlers.upcasters(), channelHandlers.mapper()));
         this.timeout = timeout;
         this.durations = durations;
     }

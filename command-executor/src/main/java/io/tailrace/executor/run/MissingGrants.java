@@ -43,13 +43,13 @@ public final class MissingGrants {
     }
 
     /** A row was stamped as waiting, for any reason. */
-    void onWaiting(UUID row, String name, @Nullable ErrorDetails trail) {
-        if (trail == null || !trail.errorClass().equals(ERROR_CLASS)) {
+    void onWaiting(UUID row, String name, @Nullable ErrorDetails errorDetails) {
+        if (errorDetails == null || !errorDetails.errorClass().equals(ERROR_CLASS)) {
             return;
         }
         expire();
-        String detail =
-                "the handler of " + SafeText.of(name) + " lacks a privilege: " + SafeText.singleLine(trail.message());
+        String detail = "the handler of " + SafeText.of(name) + " lacks a privilege: "
+                + SafeText.singleLine(errorDetails.message());
         if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
             LOG.warn(
                     "Rows wait, without using an attempt, until a database privilege is granted; {}: rowId={}",

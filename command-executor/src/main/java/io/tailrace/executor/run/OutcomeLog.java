@@ -17,17 +17,17 @@ final class OutcomeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeLog.class);
 
-    private final WorkerContext channel;
+    private final WorkerContext context;
     private final UnavailabilityTracker unavailableRows;
 
-    OutcomeLog(WorkerContext channel) {
-        this.channel = channel;
-        this.unavailableRows = new UnavailabilityTracker(channel.metrics(), System::nanoTime);
+    OutcomeLog(WorkerContext context) {
+        this.context = context;
+        this.unavailableRows = new UnavailabilityTracker(context.metrics(), System::nanoTime);
     }
 
     void completed(Claim claim) {
         unavailableRows.clear(claim.id());
-        channel.grants().onCompleted(claim.id(), claim.name());
+        context.grants().onCompleted(claim.id(), claim.name());
         count(claim.name(), Outcome.COMPLETED);
     }
 
@@ -40,17 +40,18 @@ final class OutcomeLog {
     }
 
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
-        ErrorDetails trail = decision.trail();
-        channel.grants().onWaiting(stamp.id(), row.name(), trail);
+        ErrorDetails errorDetails = decision.errorDetails();
+        context.grants().onWaiting(stamp.id(), row.name(), errorDetails);
         count(row.name(), decision.outcome());
-        if (decision.outcome() == Outcome.UNAVAILABLE && trail != null) {
-            unavailableRows.record(stamp.id(), row.name(), Duration.ofMillis(stamp.waitMillis()), trail.message());
+        if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
+            unavailableRows.record(
+                    stamp.id(), row.name(), Duration.ofMillis(stamp.waitMillis()), errorDetails.message());
         } else {
             unavailableRows.clear(stamp.id());
         }
-        String subject = channel.handling().logSubject();
+        String subject = context.channelHandlers().logSubject();
         if (decision instanceof RowDecision.MarkDead dead) {
-            channel.metrics().recordAttempts(label(row.name()), dead.attemptsUsed());
+            context.metrics().recordAttempts(label(row.name()), dead.attemptsUsed());
             LOG.warn(
                     "{} is dead{}: {} reason={} attempts={} error={}",
                     subject,
@@ -58,27 +59,27 @@ final class OutcomeLog {
                     describe(row, stamp),
                     dead.reason(),
                     stamp.attempts(),
-                    SafeText.of(dead.trail().errorClass()));
+                    SafeText.of(dead.errorDetails().errorClass()));
         } else if (decision instanceof RowDecision.Wait wait) {
-            channel.metrics().recordAttempts(label(row.name()), wait.attemptsUsed());
-            if (wait.attemptsUsed() > 0 && trail != null) {
+            context.metrics().recordAttempts(label(row.name()), wait.attemptsUsed());
+            if (wait.attemptsUsed() > 0 && errorDetails != null) {
                 LOG.info(
                         "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
                         subject,
                         describe(row, stamp),
                         stamp.attempts(),
                         stamp.waitMillis(),
-                        SafeText.of(trail.errorClass()));
+                        SafeText.of(errorDetails.errorClass()));
             }
         }
     }
 
     void count(String name, Outcome outcome) {
-        channel.metrics().recordOutcome(label(name), outcome);
+        context.metrics().recordOutcome(label(name), outcome);
     }
 
     private String label(String name) {
-        return channel.handling().hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
+        return context.channelHandlers().hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
     }
 
     private static String describe(ClaimedRow row, Stamp stamp) {

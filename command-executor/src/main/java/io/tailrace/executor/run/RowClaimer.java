@@ -14,11 +14,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Claims a due row and decides whether its handler runs. Thread-safe. */
-record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostics diagnostics) {
+record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostics diagnostics) {
 
     private static final RowDecision REPORT = new RowDecision.Report();
 
-    private static final RowDecision TAKE_PLACE =
+    private static final RowDecision ENTER_LANE =
             new RowDecision.Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
 
     private static final RowDecision AWAIT_PEER = new RowDecision.Wait(
@@ -38,15 +38,15 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
         diagnostics.onClaim(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
-            case EXPIRED -> FailurePolicy.leaseExpired(facts(task, claim));
+            case EXPIRED -> FailurePolicy.leaseExpired(decisionInputs(task, claim));
             case RUN -> earlierDecision(task, claim);
         };
         if (withoutRun != null) {
             return new Claimed(claim, withoutRun);
         }
-        ChannelHandlers.LoadResult loaded = channel.handling().loadPayload(claim);
+        ChannelHandlers.LoadResult loaded = context.channelHandlers().loadPayload(claim);
         if (loaded.failure() != null) {
-            return new Claimed(claim, FailurePolicy.payloadMissing(loaded.failure(), facts(task, claim)));
+            return new Claimed(claim, FailurePolicy.payloadMissing(loaded.failure(), decisionInputs(task, claim)));
         }
         claim = loaded.claim();
         RowDecision decision = findHandler(connection, task, claim);
@@ -55,7 +55,7 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
                 && !(run.handler() instanceof ExternalHandler)
                 && suspects.needsProvisionalFailure(task)) {
             suspects.commitProvisionalFailure(
-                    connection, task, claim, FailurePolicy.provisionalFailure(facts(task, claim)));
+                    connection, task, claim, FailurePolicy.provisionalFailure(decisionInputs(task, claim)));
             return claim(connection, task);
         }
         return new Claimed(claim, decision);
@@ -65,7 +65,7 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
     private @Nullable RowDecision earlierDecision(RowTask task, Claim claim) {
         if (task.record().row().rejected()) {
             return FailurePolicy.rejectedByRouter(
-                    task.record().headers(), facts(task, claim).mask());
+                    task.record().headers(), decisionInputs(task, claim).mask());
         }
         RowDecision unstamped = ClaimState.of(task).unstamped;
         if (unstamped != null) {
@@ -75,14 +75,14 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
     }
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
-        Optional<CommandHandler> handler = channel.handling().findHandler(claim);
+        Optional<CommandHandler> handler = context.channelHandlers().findHandler(claim);
         Optional<PeerExecutors.Target> peer = handler.isPresent()
                 ? Optional.empty()
-                : channel.handling().peers().nextTarget(task.record());
+                : context.channelHandlers().peers().nextTarget(task.record());
         if (peer.isPresent()) {
             return forward(task, claim, peer.get());
         }
-        return switch (channel.pauses().check(connection, claim.name(), claim.id(), handler.isPresent())) {
+        return switch (context.pauses().check(connection, claim.name(), claim.id(), handler.isPresent())) {
             case RUN -> new RowDecision.RunHandler(handler.orElseThrow(), false);
             case PROBE -> new RowDecision.RunHandler(handler.orElseThrow(), true);
             case PAUSED -> new RowDecision.Pause(claim.name(), null);
@@ -97,7 +97,7 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
      */
     private static RowDecision forward(RowTask task, Claim claim, PeerExecutors.Target peer) {
         if (!task.record().isFromLane() || claim.requireRow().progress().place() == null) {
-            return TAKE_PLACE;
+            return ENTER_LANE;
         }
         return peer.partition() == null ? AWAIT_PEER : new RowDecision.Forward(peer.partition(), peer.forwardedBy());
     }
@@ -105,20 +105,20 @@ record RowClaimer(WorkerContext channel, CrashSuspects suspects, ClaimDiagnostic
     /** @param wait whether the row waits for a deployment that has its handler */
     private RowDecision withoutHandler(Connection connection, RowTask task, Claim claim, boolean wait)
             throws SQLException {
-        channel.metrics().recordMissingHandler();
+        context.metrics().recordMissingHandler();
         if (claim.request().event() != null && !wait) {
-            return FailurePolicy.eventHandlerMissing(facts(task, claim));
+            return FailurePolicy.eventHandlerMissing(decisionInputs(task, claim));
         }
         RowDecision decision = FailurePolicy.handlerMissing(
-                claim.requireRow(), wait, channel.pauses().describeMissingHandler(claim.name()));
+                claim.requireRow(), wait, context.pauses().describeMissingHandler(claim.name()));
         if (decision instanceof RowDecision.Pause) {
             // Commits with the stamp.
-            channel.pauses().pauseForMissingHandler(connection, claim.name());
+            context.pauses().pauseForMissingHandler(connection, claim.name());
         }
         return decision;
     }
 
-    private FailurePolicy.Inputs facts(RowTask task, Claim claim) {
-        return channel.rules().decisionInputs(claim, ClaimState.of(task).conflicts);
+    private FailurePolicy.Inputs decisionInputs(RowTask task, Claim claim) {
+        return context.settings().decisionInputs(claim, ClaimState.of(task).conflicts);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 sealed interface RowDecision {
 
     /** The error to record, if any. */
-    default @Nullable ErrorDetails trail() {
+    default @Nullable ErrorDetails errorDetails() {
         return null;
     }
 
@@ -25,8 +25,8 @@ sealed interface RowDecision {
 
     /** The error as the column {@code last_error} stores it. */
     default @Nullable String lastError() {
-        ErrorDetails trail = trail();
-        return trail == null ? null : ReplyFactory.formatLastError(trail);
+        ErrorDetails errorDetails = errorDetails();
+        return errorDetails == null ? null : ReplyFactory.formatLastError(errorDetails);
     }
 
     /**
@@ -49,11 +49,11 @@ sealed interface RowDecision {
      * @param outcome the metric label
      */
     record Wait(
-            int attemptsUsed, RetryTime retryTime, @Nullable ErrorDetails trail, Outcome outcome)
+            int attemptsUsed, RetryTime retryTime, @Nullable ErrorDetails errorDetails, Outcome outcome)
             implements RowDecision {}
 
     /** Stamp the row as waiting for its paused name. Uses no attempt. */
-    record Pause(String name, @Nullable ErrorDetails trail) implements RowDecision {
+    record Pause(String name, @Nullable ErrorDetails errorDetails) implements RowDecision {
         @Override
         public Outcome outcome() {
             return Outcome.HELD;
@@ -61,7 +61,7 @@ sealed interface RowDecision {
     }
 
     /** Stamp the row as dead. */
-    record MarkDead(int attemptsUsed, Reason reason, ErrorDetails trail) implements RowDecision {
+    record MarkDead(int attemptsUsed, Reason reason, ErrorDetails errorDetails) implements RowDecision {
         @Override
         public Outcome outcome() {
             return Outcome.DEAD;

@@ -49,11 +49,11 @@ final class RowStamper {
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
-    RowStamper(WorkerContext channel, OutcomeLog log) {
-        this.table = channel.table();
-        this.replies = channel.replies();
-        this.settings = channel.rules();
-        this.metrics = channel.metrics();
+    RowStamper(WorkerContext context, OutcomeLog log) {
+        this.table = context.table();
+        this.replies = context.replies();
+        this.settings = context.settings();
+        this.metrics = context.metrics();
         this.log = log;
     }
 
@@ -102,10 +102,11 @@ final class RowStamper {
         Stamp stamp = write(connection, table, claim, decision, stopsKey);
         RowResult result;
         if (decision instanceof RowDecision.MarkDead markDead) {
-            ExecutorReply reply = ReplyFactory.dead(task.record(), row, stamp, markDead.reason(), markDead.trail());
+            ExecutorReply reply =
+                    ReplyFactory.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
             result = commitDead(connection, task, stopsKey ? reply.withStopsKey() : reply, stamp.revision());
         } else {
-            ExecutorReply reply = ReplyFactory.waiting(task.record(), row, stamp, decision.trail());
+            ExecutorReply reply = ReplyFactory.waiting(task.record(), row, stamp, decision.errorDetails());
             result = commitWaiting(connection, batch, claim, stamp.place(), reply);
         }
         log.stamped(row, stamp, decision, stopsKey);

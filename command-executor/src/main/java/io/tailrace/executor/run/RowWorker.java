@@ -31,26 +31,26 @@ public final class RowWorker implements QueueProcessor {
 
     private static final RowDecision OUTAGE = new RowDecision.ClaimAgain(BackoffReason.OUTAGE);
 
-    private final WorkerContext channel;
+    private final WorkerContext context;
     private final SharedTransactionRunner shared;
     private final RowClaimer claimer;
     private final HandlerInvoker invoker;
-    private final RowStamper outcomes;
+    private final RowStamper stamper;
     private final CrashSuspects suspects;
     private final CircuitBreakerReporter breakers;
     private final ClaimDiagnostics diagnostics;
 
-    public RowWorker(WorkerContext channel, HandlerInvoker invoker) {
-        this.channel = channel;
+    public RowWorker(WorkerContext context, HandlerInvoker invoker) {
+        this.context = context;
         this.invoker = invoker;
-        this.suspects = new CrashSuspects(channel);
-        this.breakers = new CircuitBreakerReporter(channel.pauses());
+        this.suspects = new CrashSuspects(context);
+        this.breakers = new CircuitBreakerReporter(context.pauses());
         this.diagnostics = new ClaimDiagnostics(
-                channel.table(), channel.database(), channel.rules().config().handlerTimeout());
-        this.claimer = new RowClaimer(channel, suspects, diagnostics);
-        OutcomeLog log = new OutcomeLog(channel);
-        this.outcomes = new RowStamper(channel, log);
-        this.shared = new SharedTransactionRunner(channel, invoker, log);
+                context.table(), context.database(), context.settings().config().handlerTimeout());
+        this.claimer = new RowClaimer(context, suspects, diagnostics);
+        OutcomeLog log = new OutcomeLog(context);
+        this.stamper = new RowStamper(context, log);
+        this.shared = new SharedTransactionRunner(context, invoker, log);
     }
 
     @Override
@@ -87,18 +87,18 @@ public final class RowWorker implements QueueProcessor {
                 batch.add(backOff(batch.current(), error));
             }
         }
-        batch.flush(connection, channel.table());
+        batch.flush(connection, context.table());
     }
 
     private RowResult process(Connection connection, KeyBatch batch) throws SQLException {
         RowClaimer.Claimed claimed = claimer.claim(connection, batch.current());
         Claim claim = claimed.claim();
         if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
-            return outcomes.stamp(connection, batch, claim, claimed.decision());
+            return stamper.stamp(connection, batch, claim, claimed.decision());
         }
-        channel.metrics().recordDueLag(claim.requireRow().lagMillis());
+        context.metrics().recordDueLag(claim.requireRow().lagMillis());
         if (run.handler() instanceof ExternalHandler handler) {
-            return lease(connection, batch.current(), new ExternalRun(channel, claim, handler, run.probe()));
+            return lease(connection, batch.current(), new ExternalRun(context, claim, handler, run.probe()));
         }
         HandlerOutcome outcome = invoker.call(run.handler(), connection, claim);
         if (outcome.isSuccess()) {
@@ -106,7 +106,7 @@ public final class RowWorker implements QueueProcessor {
         }
         RowResult result = fail(connection, batch, claim, outcome, run.probe());
         if (outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown())) {
-            channel.pool().evictConnection(connection);
+            context.pool().evictConnection(connection);
         }
         return result;
     }
@@ -114,9 +114,9 @@ public final class RowWorker implements QueueProcessor {
     /** The handler's writes and the completion commit together or not at all. */
     private RowResult complete(Connection connection, KeyBatch batch, Claim claim, boolean probe) {
         RowTask task = batch.current();
-        boolean async = channel.table().allowsAsyncCommit() && !probe && batch.hasNext();
+        boolean async = context.table().allowsAsyncCommit() && !probe && batch.hasNext();
         try {
-            Optional<RowResult> completed = outcomes.complete(connection, task, claim, async);
+            Optional<RowResult> completed = stamper.complete(connection, task, claim, async);
             if (completed.isEmpty()) {
                 return claimAgain(connection, task, FailurePolicy.claimLost(decisionInputs(task, claim)));
             }
@@ -147,7 +147,7 @@ public final class RowWorker implements QueueProcessor {
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
             try {
-                return outcomes.stamp(connection, batch, claim, decision);
+                return stamper.stamp(connection, batch, claim, decision);
             } catch (SQLException error) {
                 LOG.debug("The stamp failed and is repeated in a new transaction: {}", task.record(), error);
             }
@@ -191,7 +191,7 @@ public final class RowWorker implements QueueProcessor {
             run.failure = null;
         } else {
             FailurePolicy.Inputs decisionInputs =
-                    channel.rules().decisionInputs(run.claim, state.conflicts, invoker.timeoutOf(run.handler));
+                    context.settings().decisionInputs(run.claim, state.conflicts, invoker.timeoutOf(run.handler));
             run.failure =
                     breakers.onFailure(FailurePolicy.afterRun(outcome, null, decisionInputs), run.claim, run.probe);
         }
@@ -218,7 +218,7 @@ public final class RowWorker implements QueueProcessor {
         }
         RowDecision failure = run.failure;
         if (failure == null) {
-            RowResult result = outcomes.completeExternal(connection, task, claim);
+            RowResult result = stamper.completeExternal(connection, task, claim);
             breakers.onSuccess(claim, run.probe);
             return result;
         }
@@ -227,7 +227,7 @@ public final class RowWorker implements QueueProcessor {
             state.external = null;
             return repeat(task, repeat);
         }
-        return outcomes.stamp(connection, batch, claim, failure);
+        return stamper.stamp(connection, batch, claim, failure);
     }
 
     private interface BatchAction {
@@ -237,12 +237,13 @@ public final class RowWorker implements QueueProcessor {
     private void withConnection(KeyBatch batch, BatchAction action) {
         Connection connection;
         try {
-            Optional<Transactions> manager = channel.handling().handlers().transactions();
+            Optional<Transactions> manager =
+                    context.channelHandlers().handlers().transactions();
             connection = manager.isPresent()
-                    ? ManagedConnection.open(manager.get(), channel.pool())
-                    : channel.pool().getConnection();
+                    ? ManagedConnection.open(manager.get(), context.pool())
+                    : context.pool().getConnection();
         } catch (SQLException error) {
-            channel.database().markDown(error);
+            context.database().markDown(error);
             batch.add(backOff(batch.current(), BackoffReason.LOST));
             return;
         }
@@ -266,17 +267,17 @@ public final class RowWorker implements QueueProcessor {
     }
 
     private RowResult backOff(RowTask task, BackoffReason reason) {
-        return RowResult.backOff(task, reason, channel.metrics());
+        return RowResult.backOff(task, reason, context.metrics());
     }
 
     private FailurePolicy.Inputs decisionInputs(RowTask task, Claim claim) {
-        return channel.rules().decisionInputs(claim, ClaimState.of(task).conflicts);
+        return context.settings().decisionInputs(claim, ClaimState.of(task).conflicts);
     }
 
     /** Returns the error if the transaction is unusable. */
     private @Nullable SQLException undoHandler(Connection connection) {
         try {
-            channel.table().rollbackToSavepoint(connection);
+            context.table().rollbackToSavepoint(connection);
             return null;
         } catch (SQLException rollbackError) {
             return withSqlState(connection, rollbackError);

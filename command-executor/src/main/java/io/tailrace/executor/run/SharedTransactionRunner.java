@@ -44,7 +44,7 @@ final class SharedTransactionRunner {
     /** How long nothing is shared after the smallest transaction has failed. */
     private static final Duration COOL_DOWN = Duration.ofSeconds(10);
 
-    private final WorkerContext channel;
+    private final WorkerContext context;
     private final HandlerInvoker invoker;
     private final OutcomeLog log;
     private final boolean enabled;
@@ -54,11 +54,11 @@ final class SharedTransactionRunner {
 
     private long coolDownEndNanos = System.nanoTime();
 
-    SharedTransactionRunner(WorkerContext channel, HandlerInvoker invoker, OutcomeLog log) {
-        this.channel = channel;
+    SharedTransactionRunner(WorkerContext context, HandlerInvoker invoker, OutcomeLog log) {
+        this.context = context;
         this.invoker = invoker;
         this.log = log;
-        ChannelHandlers handlers = channel.handling();
+        ChannelHandlers handlers = context.channelHandlers();
         this.enabled = handlers.channel().equals(Topics.COMMANDS)
                 && handlers.handlers().transactions().isEmpty()
                 && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
@@ -76,10 +76,10 @@ final class SharedTransactionRunner {
         Map<RowTask, Claim> ran = new LinkedHashMap<>();
         boolean committed = false;
         // The pool rolls back what is not committed.
-        try (Connection connection = channel.pool().getConnection()) {
+        try (Connection connection = context.pool().getConnection()) {
             SharedClaim claims = new SharedClaim(
                     connection,
-                    channel.table(),
+                    context.table(),
                     tasks.stream().map(task -> task.record().row()).toList());
             committed = runHandlers(connection, claims, tasks, ran) && claims.completeAndCommit();
         } catch (SQLException e) {
@@ -114,7 +114,8 @@ final class SharedTransactionRunner {
                 continue;
             }
             Claim claim = taken.get();
-            CommandHandler handler = channel.handling().findHandler(claim).orElseThrow();
+            CommandHandler handler =
+                    context.channelHandlers().findHandler(claim).orElseThrow();
             if (!invoker.call(handler, connection, claim, HANDLER_TIMEOUT).isSuccess()) {
                 return false;
             }
@@ -124,8 +125,8 @@ final class SharedTransactionRunner {
     }
 
     private void onCommitted(RowTask task, Claim claim) {
-        channel.metrics().recordDueLag(claim.requireRow().lagMillis());
-        channel.pauses().onSuccess(claim.name(), false);
+        context.metrics().recordDueLag(claim.requireRow().lagMillis());
+        context.pauses().onSuccess(claim.name(), false);
         log.completed(claim);
         task.settle();
     }
@@ -136,12 +137,12 @@ final class SharedTransactionRunner {
             return false;
         }
         String name = record.name();
-        CommandHandler handler = channel.handling().handlers().find(name).orElse(null);
+        CommandHandler handler = context.channelHandlers().handlers().find(name).orElse(null);
         return handler != null
                 && handler.sharesTransaction()
                 && !(handler instanceof ExternalHandler)
-                && channel.pauses().isKnownToRun(name)
-                && !channel.rules().secrets().needsScrub(name);
+                && context.pauses().isKnownToRun(name)
+                && !context.settings().secrets().needsScrub(name);
     }
 
     private synchronized int limit() {

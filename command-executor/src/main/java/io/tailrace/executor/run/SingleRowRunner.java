@@ -77,8 +77,8 @@ public final class SingleRowRunner {
         }
 
         /** Returns the error of a failed run, with the row's secrets masked. */
-        public Optional<ErrorDetails> trail() {
-            return Optional.ofNullable(decision).map(RowDecision::trail);
+        public Optional<ErrorDetails> errorDetails() {
+            return Optional.ofNullable(decision).map(RowDecision::errorDetails);
         }
 
         /** Returns the dead-letter reason, or empty if the row was not given up. */

@@ -15,8 +15,8 @@ import io.tailrace.executor.reply.ReplySender;
 public record WorkerContext(
         HikariDataSource pool,
         RowTable table,
-        ChannelHandlers handling,
-        RunSettings rules,
+        ChannelHandlers channelHandlers,
+        RunSettings settings,
         DatabaseMonitor database,
         PauseManager pauses,
         ReplySender replies,

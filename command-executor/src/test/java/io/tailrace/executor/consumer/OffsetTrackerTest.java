@@ -267,13 +267,13 @@ class OffsetTrackerTest {
         long between = System.nanoTime();
         poll(assignment, 2, 3);
 
-        assignment.watermark().settle(0);
+        assignment.offsetTracker().settle(0);
         assertThat(assignment.oldestUnsettledNanos().orElseThrow()).isBetween(start, between);
-        assignment.watermark().settle(2);
+        assignment.offsetTracker().settle(2);
         assertThat(assignment.oldestUnsettledNanos().orElseThrow()).isBetween(start, between);
-        assignment.watermark().settle(1);
+        assignment.offsetTracker().settle(1);
         assertThat(assignment.oldestUnsettledNanos().orElseThrow()).isGreaterThanOrEqualTo(between);
-        assignment.watermark().settle(3);
+        assignment.offsetTracker().settle(3);
         assertThat(assignment.oldestUnsettledNanos()).isEmpty();
     }
 
@@ -289,7 +289,7 @@ class OffsetTrackerTest {
     private static void poll(PartitionAssignment assignment, long... offsets) {
         assignment.recordPoll(offsets[0]);
         for (long offset : offsets) {
-            assignment.watermark().offer(offset, offset, 1);
+            assignment.offsetTracker().offer(offset, offset, 1);
         }
     }
 }

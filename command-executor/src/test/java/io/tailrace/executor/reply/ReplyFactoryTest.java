@@ -163,8 +163,8 @@ class ReplyFactoryTest {
                 0);
     }
 
-    private static ErrorDetails roundTrip(ErrorDetails trail) {
-        return ReplyFactory.parseLastError(row(ReplyFactory.formatLastError(trail)));
+    private static ErrorDetails roundTrip(ErrorDetails errorDetails) {
+        return ReplyFactory.parseLastError(row(ReplyFactory.formatLastError(errorDetails)));
     }
 
     private static ClaimedRow row(@Nullable String error) {

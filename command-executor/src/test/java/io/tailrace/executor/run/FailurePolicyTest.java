@@ -175,8 +175,9 @@ class FailurePolicyTest {
         assertThat(FailurePolicy.afterRun(interrupted, null, inputs(0, 0)))
                 .isInstanceOfSatisfying(RowDecision.Wait.class, wait -> {
                     assertThat(wait.attemptsUsed()).isEqualTo(1);
-                    assertThat(wait.trail())
-                            .satisfies(trail -> assertThat(trail.errorClass()).isEqualTo("Timeout"));
+                    assertThat(wait.errorDetails())
+                            .satisfies(errorDetails ->
+                                    assertThat(errorDetails.errorClass()).isEqualTo("Timeout"));
                 });
         assertThat(FailurePolicy.afterCommitFailure(new SQLException("", "25P04"), inputs(0, 0)))
                 .isInstanceOf(RowDecision.Wait.class);

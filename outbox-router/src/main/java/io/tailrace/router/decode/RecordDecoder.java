@@ -63,7 +63,7 @@ public final class RecordDecoder {
      *
      * @param kinds the accepted kinds; any other is malformed
      */
-    public static RecordDecoder ofReturned(RecordKind... kinds) {
+    public static RecordDecoder forRetryTopic(RecordKind... kinds) {
         return new RecordDecoder(EnumSet.copyOf(List.of(kinds)), false);
     }
 

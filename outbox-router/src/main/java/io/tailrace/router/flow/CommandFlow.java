@@ -39,18 +39,18 @@ final class CommandFlow {
 
     private static final RecordDecoder RAW_DECODER = RecordDecoder.ofRaw(RecordKind.COMMAND, RecordKind.CONTROL);
 
-    private static final RecordDecoder STORED_DECODER = RecordDecoder.ofReturned(RecordKind.COMMAND);
+    private static final RecordDecoder STORED_DECODER = RecordDecoder.forRetryTopic(RecordKind.COMMAND);
 
     private final TaskView task;
-    private final SubscriptionFlows subscriptions;
+    private final ReplyFlows subscriptions;
     /** The flow of the commands channel. It owns the lanes and handles executors' replies. */
-    private final SubscriptionFlow subscription;
+    private final ReplyFlow subscription;
 
     private final DeadLetterPlanner deadLetters;
     private final SourceEpochs epochs;
     private final String dueTopic;
 
-    CommandFlow(TaskView task, SubscriptionFlows subscriptions) {
+    CommandFlow(TaskView task, ReplyFlows subscriptions) {
         this.task = task;
         this.subscriptions = subscriptions;
         this.subscription = subscriptions.serve(Topics.COMMANDS);
@@ -223,7 +223,7 @@ final class CommandFlow {
      * subscription is no longer configured, the event waits until it is.
      */
     private Plan resumeEvent(DecodedRecord control) {
-        SubscriptionFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
+        ReplyFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
         return flow == null || flow == subscription
                 ? Plan.NONE
                 : control.place().map(place -> flow.resume(control, place)).orElse(Plan.NONE);

@@ -43,8 +43,10 @@ final class EventFlow extends LaneFlow {
     private static final Logger LOG = LoggerFactory.getLogger(EventFlow.class);
 
     private static final RecordDecoder RAW_DECODER = RecordDecoder.ofRaw(RecordKind.EVENT);
-    private static final RecordDecoder RETRY_DECODER = RecordDecoder.ofReturned(RecordKind.REPLAY, RecordKind.CONTROL);
-    private static final RecordDecoder STORED_DECODER = RecordDecoder.ofReturned(RecordKind.EVENT, RecordKind.REPLAY);
+    private static final RecordDecoder RETRY_DECODER =
+            RecordDecoder.forRetryTopic(RecordKind.REPLAY, RecordKind.CONTROL);
+    private static final RecordDecoder STORED_DECODER =
+            RecordDecoder.forRetryTopic(RecordKind.EVENT, RecordKind.REPLAY);
 
     /**
      * A planned attempt.

@@ -55,7 +55,7 @@ public final class TaskRouter {
     private final Map<String, TopicHandler> handlers = new HashMap<>();
     private final EventFlow events;
     private final CommandFlow commands;
-    private final SubscriptionFlows subscriptions;
+    private final ReplyFlows subscriptions;
     private final DueClock dueClock;
     private final ClockRollbackDetector rollbackDetector;
     private final Topics topics;
@@ -74,7 +74,7 @@ public final class TaskRouter {
             Predicate<Throwable> isSystemic) {
         this.task = new TaskView(context, stores, taskMetrics, output, isSystemic);
         this.events = new EventFlow(task);
-        this.subscriptions = new SubscriptionFlows(task, context.subscriptions());
+        this.subscriptions = new ReplyFlows(task, context.subscriptions());
         this.commands = new CommandFlow(task, subscriptions);
         this.dueClock = task.dueIndex.clock();
         this.rollbackDetector = new ClockRollbackDetector(stores.history());
@@ -114,12 +114,12 @@ public final class TaskRouter {
                     "the topology reads topic %s, but no flow handles it; this is a bug in the router"
                             .formatted(topic));
         }
-        SubscriptionFlow flow = subscriptions.serve(parts[1]);
+        ReplyFlow flow = subscriptions.serve(parts[1]);
         return new TopicHandler(flow::onRetryRecord, flow::onMalformed);
     }
 
     private Plan onRetryRecord(RawRecord record) {
-        return SubscriptionFlows.isForgetRequest(record)
+        return ReplyFlows.isForgetRequest(record)
                 ? Plan.run(() -> subscriptions.forget(record))
                 : events.onRetryRecord(record);
     }

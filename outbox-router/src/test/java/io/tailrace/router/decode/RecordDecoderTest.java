@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RecordDecoderTest {
 
     private static final RecordDecoder ALL_KINDS_DECODER =
-            RecordDecoder.ofReturned(EnumSet.allOf(RecordKind.class).toArray(RecordKind[]::new));
+            RecordDecoder.forRetryTopic(EnumSet.allOf(RecordKind.class).toArray(RecordKind[]::new));
 
     private static final Map<HeaderName, String> KIND_HEADERS = Map.of(
             HeaderName.CONTROL, "wake",
@@ -93,7 +93,8 @@ class RecordDecoderTest {
                 (MalformedRecord) RecordDecoder.ofRaw(RecordKind.EVENT).decode(flagged);
         assertThat(malformed.reason()).isEqualTo(Reason.TOO_LARGE);
         assertThat(malformed.seq()).isEqualTo(new Place(1, 42));
-        assertThat(RecordDecoder.ofReturned(RecordKind.EVENT).decode(flagged)).isInstanceOf(DecodedRecord.class);
+        assertThat(RecordDecoder.forRetryTopic(RecordKind.EVENT).decode(flagged))
+                .isInstanceOf(DecodedRecord.class);
     }
 
     private static Headers completeHeaders(RecordKind kind) {

@@ -201,8 +201,7 @@ class RecordFailureTest {
     /** Throws the injected error once when called from a flow. Every flow reads the clock during planning. */
     private Instant now() {
         boolean isPlan = StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith("Flow")
-                        || frame.getClassName().endsWith("HaltedHeads")));
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith("Flow")));
         RuntimeException thrown = planningError;
         if (thrown != null && isPlan) {
             planningError = null;

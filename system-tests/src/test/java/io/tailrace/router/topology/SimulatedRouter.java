@@ -289,8 +289,8 @@ public final class SimulatedRouter implements AutoCloseable {
                 new LaneLimits(options.laneRows(), 1 << 30, 1_000),
                 new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false, List.of()),
                 new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
-        RouterContext assembly = new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
-        return new TopologyTestDriver(RouterTopology.build(assembly, stores), settings, Instant.ofEpochMilli(0));
+        RouterContext routerContext = new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
+        return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
     }
 
     private static List<TopicRecord> readOutput(TopologyTestDriver running) {

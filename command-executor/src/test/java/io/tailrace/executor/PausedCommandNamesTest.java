@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  * router and dispatches resumed rows.
  */
 @RealParts
-class HoldsTest {
+class PausedCommandNamesTest {
 
     private static final String COUNT_PAUSED = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'ship'";
 

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The handler's database guarantees order and single execution; the router only keeps the timers. When a failover
  * has lost a stamp, the lane dispatches the row again, and the executor replies with the state in the table.
  */
-final class SubscriptionFlow extends LaneFlow {
+final class ReplyFlow extends LaneFlow {
 
     /** Operators change commands in their table, so control records come here only for events. */
-    private static final RecordDecoder COMMAND_DECODER = RecordDecoder.ofReturned(
+    private static final RecordDecoder COMMAND_DECODER = RecordDecoder.forRetryTopic(
             RecordKind.FAILED,
             RecordKind.BEHIND,
             RecordKind.EARLY,
@@ -45,7 +45,7 @@ final class SubscriptionFlow extends LaneFlow {
             RecordKind.REPLAY,
             RecordKind.WAITING);
 
-    private static final RecordDecoder EVENT_DECODER = RecordDecoder.ofReturned(
+    private static final RecordDecoder EVENT_DECODER = RecordDecoder.forRetryTopic(
             RecordKind.FAILED,
             RecordKind.BEHIND,
             RecordKind.EARLY,
@@ -67,7 +67,7 @@ final class SubscriptionFlow extends LaneFlow {
     private final boolean isEventChannel;
     private final String redeliveryTopic;
 
-    SubscriptionFlow(String channel, TaskView task) {
+    ReplyFlow(String channel, TaskView task) {
         super(channel, task);
         this.isEventChannel = !channel.equals(Topics.COMMANDS);
         this.redeliveryTopic = task.topics.redelivery(channel);

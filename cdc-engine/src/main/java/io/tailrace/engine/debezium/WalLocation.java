@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 /**
  * The location of a change in the WAL, with its transaction id and commit time.

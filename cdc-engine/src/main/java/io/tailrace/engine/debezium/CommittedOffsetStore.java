@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import io.tailrace.engine.source.WalPosition;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 /**
- * Reads the WAL with embedded Debezium. {@link io.tailrace.engine.wal.WalStream} runs Debezium, queues the decoded
- * changes and passes them in batches to a {@link io.tailrace.engine.wal.WalStream.ChangeSink}. No other package depends
+ * Reads the WAL with embedded Debezium. {@link io.tailrace.engine.debezium.WalStream} runs Debezium, queues the decoded
+ * changes and passes them in batches to a {@link io.tailrace.engine.debezium.WalStream.ChangeSink}. No other package depends
  * on Debezium.
  *
  * <p>When upgrading Debezium, first review {@link WalInterceptor}, {@link WalConnectorTask}, {@link InterceptingConnection} and {@link
  * CommittedOffsetStore}. Then run the engine's proof with every fault.
  */
 @NullMarked
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import org.jspecify.annotations.NullMarked;

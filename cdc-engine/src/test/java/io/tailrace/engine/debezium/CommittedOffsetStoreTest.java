@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

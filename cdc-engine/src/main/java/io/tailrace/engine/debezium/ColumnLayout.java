@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import io.debezium.connector.postgresql.connection.ReplicationMessage.Column;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.EngineConfig;

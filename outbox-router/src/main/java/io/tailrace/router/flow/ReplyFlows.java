@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Holds a task's flow for each subscription, and postpones or deletes the waiting rows of removed subscriptions. For
  * use by one stream thread.
  */
-final class SubscriptionFlows {
+final class ReplyFlows {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionFlows.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ReplyFlows.class);
 
     private static final long MIN_WAIT_MILLIS = 60_000;
     private static final long MAX_WAIT_MILLIS = 24 * 3_600_000L;
@@ -32,10 +32,10 @@ final class SubscriptionFlows {
     private final TaskView task;
     private final List<String> configured;
     private final HistorySection section;
-    private final Map<String, SubscriptionFlow> flows = new HashMap<>();
+    private final Map<String, ReplyFlow> flows = new HashMap<>();
     private final Map<String, Long> absentSince = new HashMap<>();
 
-    SubscriptionFlows(TaskView task, List<String> configured) {
+    ReplyFlows(TaskView task, List<String> configured) {
         this.task = task;
         this.configured = configured;
         this.section = new HistorySection(task.history, HistorySection.Section.ABSENT_SUBSCRIPTIONS);
@@ -48,15 +48,15 @@ final class SubscriptionFlows {
     }
 
     /** Serves a subscription from now on, and wakes the rows that waited for it. */
-    SubscriptionFlow serve(String name) {
+    ReplyFlow serve(String name) {
         if (removeAbsent(name)) {
             task.lanes.wakeAll(key -> key.channel().equals(name), task.now());
         }
-        return flows.computeIfAbsent(name, any -> new SubscriptionFlow(name, task));
+        return flows.computeIfAbsent(name, any -> new ReplyFlow(name, task));
     }
 
     @Nullable
-    SubscriptionFlow find(String name) {
+    ReplyFlow find(String name) {
         return flows.get(name);
     }
 

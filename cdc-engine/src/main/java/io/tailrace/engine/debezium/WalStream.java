@@ -1,4 +1,4 @@
-package io.tailrace.engine.wal;
+package io.tailrace.engine.debezium;
 
 import io.debezium.embedded.Connect;
 import io.debezium.engine.DebeziumEngine;
