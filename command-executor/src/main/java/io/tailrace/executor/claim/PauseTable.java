@@ -24,11 +24,6 @@ public final class PauseTable {
     private final String channel;
     private final String select;
 
-    /** For commands. */
-    public PauseTable(TableNames names) {
-        this(names, Topics.COMMANDS);
-    }
-
     public PauseTable(TableNames names, String channel) {
         this.channel = channel;
         this.select = "SELECT * FROM " + TableNames.quoted(names.schema()) + ".";
