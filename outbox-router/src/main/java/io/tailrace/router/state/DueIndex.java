@@ -241,8 +241,9 @@ public final class DueIndex implements LaneTimers {
     }
 
     private void fire(Scan scan, long now, WorkBudget budget, Consumer<DueEntry> action) {
-        while (scan.nextAt <= now) {
-            List<ByteStore.Entry> entries = store.scanFrom(scan.cursor, SCAN_BATCH_SIZE);
+        // Usually one entry is due, and the second gives the next due time.
+        for (int size = 2; scan.nextAt <= now; size = Math.min(4 * size, SCAN_BATCH_SIZE)) {
+            List<ByteStore.Entry> entries = store.scanFrom(scan.cursor, size);
             // Recompute the bound from the entry at which the scan stops and from the entries that actions add.
             scan.nextAt = NOTHING_DUE;
             for (ByteStore.Entry entry : entries) {
@@ -259,7 +260,7 @@ public final class DueIndex implements LaneTimers {
                     }
                     action.accept(due);
                 }
-                if (scan.nextAt <= now || isLast(entry, entries)) {
+                if (scan.nextAt <= now || isLast(entry, entries, size)) {
                     // Read again: an added entry is due and may sort before the next one in this batch, or more entries
                     // may follow the batch.
                     scan.nextAt = Math.min(scan.nextAt, due.at());
@@ -269,8 +270,8 @@ public final class DueIndex implements LaneTimers {
         }
     }
 
-    private static boolean isLast(ByteStore.Entry entry, List<ByteStore.Entry> entries) {
-        return entries.size() == SCAN_BATCH_SIZE && entry == entries.get(SCAN_BATCH_SIZE - 1);
+    private static boolean isLast(ByteStore.Entry entry, List<ByteStore.Entry> entries, int size) {
+        return entries.size() == size && entry == entries.get(size - 1);
     }
 
     private static boolean isBefore(Bytes left, Bytes right) {
