@@ -2,8 +2,10 @@ package io.tailrace.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Transactions;
@@ -16,7 +18,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
@@ -44,23 +48,23 @@ class ApplicationTransactionsTest {
     void entitiesCommitWithTheCommandOrNotAtAll(Stack stack) throws Exception {
         stack.execute("CREATE TABLE invoice (id uuid PRIMARY KEY, total int CONSTRAINT positive CHECK (total > 0))");
         try (SessionFactory sessions = sessionFactory();
+                HikariDataSource own = new HikariDataSource();
                 ExecutorFixture fixture = ExecutorFixture.open(stack)) {
-            AtomicBoolean disconnect = new AtomicBoolean(true);
-            Handlers handlers = Handlers.builder()
-                    .transactions(pool -> new HibernateTransaction(sessions, pool.getConnection()))
-                    .add(billing("bill", 5, sessions, command -> Result.success()))
-                    .add(billing("violate", -5, sessions, command -> Result.success()))
-                    .add(billing("fail", 5, sessions, command -> Result.failure("declined")))
-                    .add(billing("rollback-only", 5, sessions, command -> {
-                        sessions.getCurrentSession().getTransaction().setRollbackOnly();
-                        return Result.success();
-                    }))
-                    .add(billing("disconnect", 5, sessions, command -> {
-                        if (disconnect.getAndSet(false)) {
-                            Sql.run(command.connection(), "SELECT pg_terminate_backend(pg_backend_pid())");
-                        }
-                        return Result.success();
-                    }))
+            own.setJdbcUrl(stack.jdbcUrl());
+            own.setAutoCommit(false);
+            Set<Integer> flushedInvoices = ConcurrentHashMap.newKeySet();
+            CommandInterceptor counting = (command, next) -> {
+                Result result = next.proceed();
+                if (command.name().equals("bill")) {
+                    flushedInvoices.add(
+                            Sql.one(command.connection(), "SELECT count(*) FROM invoice", row -> row.getInt(1)));
+                }
+                return result;
+            };
+
+            Handlers handlers = billingHandlers(sessions)
+                    .transactions(pool -> new HibernateTransaction(sessions, own.getConnection()))
+                    .add(counting)
                     .build();
             fixture.executor(fixture.config, new SimpleMeterRegistry(), handlers);
 
@@ -69,17 +73,47 @@ class ApplicationTransactionsTest {
                 assertThat(fixture.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             }
             Map<String, String> errors = Map.of(
-                    "violate", "ConstraintViolationException", "fail", "declined", "rollback-only", "rollback-only");
+                    "unsupported",
+                    "FOR UPDATE",
+                    "violate",
+                    "ConstraintViolationException",
+                    "fail",
+                    "declined",
+                    "rollback-only",
+                    "rollback-only");
             for (Map.Entry<String, String> error : errors.entrySet()) {
                 UUID id = fixture.sendDue(error.getKey(), error.getKey());
                 fixture.repliesTo(id, 1);
                 assertThat(fixture.row(id)).containsEntry("status", "PENDING").containsEntry("attempts", "1");
                 assertThat(fixture.row(id).get("last_error")).contains(error.getValue());
             }
+            assertThat(flushedInvoices).containsExactly(1);
             assertThat(fixture.count("SELECT count(*) FROM invoice")).isEqualTo(2);
             assertThat(fixture.count("SELECT count(*) FROM effect WHERE note = 'jooq'"))
                     .isEqualTo(2);
         }
+    }
+
+    private static Handlers.Builder billingHandlers(SessionFactory sessions) {
+        AtomicBoolean disconnect = new AtomicBoolean(true);
+        return Handlers.builder()
+                .add(billing("unsupported", 5, sessions, command -> {
+                    Sql.run(command.connection(), "SELECT count(*) FROM invoice FOR UPDATE");
+                    return Result.success();
+                }))
+                .add(billing("bill", 5, sessions, command -> Result.success()))
+                .add(billing("violate", -5, sessions, command -> Result.success()))
+                .add(billing("fail", 5, sessions, command -> Result.failure("declined")))
+                .add(billing("rollback-only", 5, sessions, command -> {
+                    sessions.getCurrentSession().getTransaction().setRollbackOnly();
+                    return Result.success();
+                }))
+                .add(billing("disconnect", 5, sessions, command -> {
+                    if (disconnect.getAndSet(false)) {
+                        Sql.run(command.connection(), "SELECT pg_terminate_backend(pg_backend_pid())");
+                    }
+                    return Result.success();
+                }));
     }
 
     private static CommandHandler billing(
@@ -106,17 +140,18 @@ class ApplicationTransactionsTest {
                 .buildSessionFactory();
     }
 
-    /** Binds a Hibernate session on the executor's connection to the worker's thread. */
+    /** Binds a Hibernate session to the worker's thread. */
     private static final class HibernateTransaction implements Transactions.Transaction {
 
         private final Connection connection;
         private final Session session;
+        private final @Nullable Session suspended;
 
         HibernateTransaction(SessionFactory sessions, Connection connection) {
             this.connection = connection;
             this.session = sessions.withOptions().connection(connection).openSession();
             session.beginTransaction();
-            ManagedSessionContext.bind(session);
+            suspended = ManagedSessionContext.bind(session);
         }
 
         @Override
@@ -142,6 +177,9 @@ class ApplicationTransactionsTest {
             try (connection;
                     session) {
                 ManagedSessionContext.unbind(session.getSessionFactory());
+                if (suspended != null) {
+                    ManagedSessionContext.bind(suspended);
+                }
                 if (session.getTransaction().isActive()) {
                     session.getTransaction().rollback();
                 }

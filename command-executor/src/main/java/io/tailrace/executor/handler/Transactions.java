@@ -16,9 +16,11 @@ import javax.sql.DataSource;
 public interface Transactions {
 
     /**
-     * Begins a transaction on the source database, without running a query in it.
+     * Begins a new transaction on the source database, without running a query in it. On the fast path the thread is
+     * the application's, so a session that is bound to it must be suspended until {@code close}.
      *
      * @param executorPool the executor's connections; a manager may use its own if they have the executor's privileges
+     *     and a socket timeout
      */
     Transaction begin(DataSource executorPool) throws SQLException;
 

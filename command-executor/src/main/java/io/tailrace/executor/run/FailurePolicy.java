@@ -80,7 +80,9 @@ final class FailurePolicy {
             if (thrown == HandlerErrorKind.TIMEOUT || rollbackKind == HandlerErrorKind.TIMEOUT) {
                 return retryOrGiveUp(timeout(inputs, run.thrown() != null ? run.thrown() : rollbackError), inputs);
             }
-            if (rollbackKind == HandlerErrorKind.CONNECTION_LOST) {
+            // An application's pool may close the connection because of the handler's own error.
+            boolean ownError = run.thrown() != null && HandlerErrorKind.requiresNewConnection(run.thrown());
+            if (rollbackKind == HandlerErrorKind.CONNECTION_LOST && !ownError) {
                 return new RowDecision.ClaimAgain(BackoffReason.LOST);
             }
         }

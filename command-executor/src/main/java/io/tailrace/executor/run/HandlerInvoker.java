@@ -15,6 +15,7 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -175,11 +176,7 @@ public final class HandlerInvoker {
             long start = System.nanoTime();
             started = true;
             try {
-                Result result = proceed(0);
-                if (connection != null && result instanceof Result.Success) {
-                    ManagedConnection.flush(connection);
-                }
-                return result;
+                return proceed(0);
             } catch (InterruptedException e) {
                 interrupted = true;
                 throw e;
@@ -192,10 +189,18 @@ public final class HandlerInvoker {
 
         private Result proceed(int index) throws Exception {
             if (connection == null || index == interceptors.size()) {
-                return requireResult(handler, handler.handle(context));
+                return flushed(requireResult(handler, handler.handle(context)));
             }
             CommandInterceptor interceptor = interceptors.get(index);
-            return requireResult(interceptor, interceptor.around(context, () -> proceed(index + 1)));
+            return flushed(requireResult(interceptor, interceptor.around(context, () -> proceed(index + 1))));
+        }
+
+        /** Buffered writes reach the database while the outer interceptors' context, such as a tenant, still applies. */
+        private Result flushed(Result result) throws SQLException {
+            if (connection != null && result instanceof Result.Success) {
+                ManagedConnection.flush(connection);
+            }
+            return result;
         }
     }
 
