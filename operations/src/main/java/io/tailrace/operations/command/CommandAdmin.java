@@ -52,7 +52,7 @@ public final class CommandAdmin {
                 count(*) FILTER (WHERE state = 'CANCELLED')
             FROM (SELECT CASE
                 WHEN c.status <> 'PENDING' THEN c.status
-                WHEN greatest(c.run_at, c.not_before) > clock_timestamp() THEN 'scheduled'
+                WHEN c.hold IS NULL AND greatest(c.run_at, c.not_before) > clock_timestamp() THEN 'scheduled'
                 WHEN c.hold IS NOT NULL OR EXISTS (SELECT FROM %1$s w
                     WHERE w.ordering_key = c.ordering_key AND w.place < coalesce(c.place, 9223372036854775807) AND w.id <> c.id
                         AND w.place IS NOT NULL AND w.status IN ('PENDING', 'DEAD') AND (w.status = 'PENDING' OR w.halts)) THEN 'blocked'

@@ -118,7 +118,7 @@ class CommandAdminTest {
                 "UPDATE tailrace.internal_command SET ordering_key = 'k9' WHERE id = '" + PENDING + "'",
                 "INSERT INTO tailrace.internal_command (command_name, ordering_key, place, not_before)"
                         + " VALUES ('mail', 'k1', 7, now() + interval '1 hour'), ('mail', 'k1', 8, NULL), ('mail', 'k1', NULL, NULL)",
-                "INSERT INTO tailrace.internal_command (command_name, hold) VALUES ('mail', 'mail')",
+                "INSERT INTO tailrace.internal_command (command_name, hold, not_before) VALUES ('mail', 'mail', 'infinity')",
                 "INSERT INTO tailrace.internal_command (command_name, status) VALUES ('mail', 'COMPLETED'), ('mail', 'CANCELLED')");
         assertThat(commands.countDetailed(Optional.empty())).isEqualTo(new CommandCounts(6, 1, 2, 3, 1, 1, 1));
         assertThat(commands.countDetailed(Optional.of("billing.*"))).isEqualTo(new CommandCounts(1, 1, 0, 0, 0, 1, 0));
