@@ -4,8 +4,10 @@ import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -64,12 +66,22 @@ final class TopicScanner implements AutoCloseable {
     }
 
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
+        assignAlso(partitions);
         return consumer.beginningOffsets(partitions);
     }
 
     /** Returns the last stable offsets, or the high watermarks when reading uncommitted records. */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+        assignAlso(partitions);
         return consumer.endOffsets(partitions);
+    }
+
+    /** The client logs a warning for each offset of a partition that is not assigned. */
+    private void assignAlso(Collection<TopicPartition> partitions) {
+        Set<TopicPartition> all = new HashSet<>(consumer.assignment());
+        if (all.addAll(partitions)) {
+            consumer.assign(all);
+        }
     }
 
     /** Returns the offsets at a distance before the ends, but not before the log start. */
