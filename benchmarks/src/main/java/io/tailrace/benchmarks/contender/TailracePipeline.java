@@ -28,7 +28,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs parts of Tailrace in one JVM, as {@code tailrace run} does, with the default configuration and any overrides. */
+/** Runs parts of Tailrace in one JVM for a benchmark, with the default configuration and any overrides. */
 final class TailracePipeline implements ContenderPipeline {
 
     private final Path stores = Directories.createTemporary("tailrace-benchmark-stores-");

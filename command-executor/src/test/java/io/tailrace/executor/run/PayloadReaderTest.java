@@ -116,7 +116,8 @@ class PayloadReaderTest {
                 "{\"customer\": \"c\", \"lines\": [{\"sku\": \"a\", \"count\": 1},\n {\"sku\": \"b\", \"count\": \"s3cret\"}]}",
                 "the value does not fit int in field lines[1].count at line 2, column 24 (InvalidFormatException)");
         assertUnreadable("{\"lines\": \"s3cret\"}", "in field lines at line 1, column 11");
-        assertUnreadable("{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " refuses it at line 1");
+        assertUnreadable(
+                "{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " rejected the value at line 1");
         assertUnreadable("{\"customer\": s3cret}", "invalid JSON");
         assertUnreadable("null", "the payload is null");
     }

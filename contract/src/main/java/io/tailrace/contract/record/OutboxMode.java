@@ -1,6 +1,6 @@
 package io.tailrace.contract.record;
 
-/** How an event is written to the database. Both modes produce the same records and can be mixed. */
+/** Whether an event is written as a row of the outbox table or only as a WAL message. Both modes produce the same records and can be mixed. */
 public enum OutboxMode {
     /** As a row of the outbox table, which can be queried and republished. */
     TABLE,

@@ -10,7 +10,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.router.decode.RawRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Serializes lanes, waiting rows and their records for the router's state stores. */
+/** Serializes lanes (per-key queues), waiting rows and their records for the router's state stores. */
 public final class LaneCodec {
 
     private static final int LANE_FORMAT_VERSION = 1;

@@ -167,7 +167,11 @@ final class RejectionTracker {
                             reason, "%s refused the record: %s".formatted(row.topic(), error.getMessage())));
             disableBatching = false;
             pause(row.topic(), ROWS_BEFORE_PAUSE, "Kafka repeatedly refuses records: " + error.getMessage());
-            LOG.warn("Kafka refused a record: rowId={} topic={}: {}", row.id(), row.topic(), error.getMessage());
+            LOG.warn(
+                    "Kafka refused a record; its row becomes a dead letter: rowId={} topic={}: {}",
+                    row.id(),
+                    row.topic(),
+                    error.getMessage());
         }
     }
 
