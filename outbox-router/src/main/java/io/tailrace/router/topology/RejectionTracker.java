@@ -168,7 +168,7 @@ final class RejectionTracker {
             disableBatching = false;
             pause(row.topic(), ROWS_BEFORE_PAUSE, "Kafka repeatedly refuses records: " + error.getMessage());
             LOG.warn(
-                    "Kafka refused a record; its row becomes a dead letter: rowId={} topic={}: {}",
+                    "Kafka refused a record, which counts as a failed attempt of its row: rowId={} topic={}: {}",
                     row.id(),
                     row.topic(),
                     error.getMessage());
