@@ -36,12 +36,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a subscription handles each event once and in key order across failures, pauses, dead letters and replays. */
 @RealParts
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SubscriptionPipelineTest {
 
     private static final String BILLING = BillingHandler.BILLING;
@@ -286,6 +290,7 @@ class SubscriptionPipelineTest {
     /** A kill may come before the claim, in the handler, between stamp and reply, or between reply and offset commit. */
     @Test
     @Tag("ci")
+    @Order(Integer.MAX_VALUE) // The rows after a kill are stamped as crash suspects.
     void handlesEventsOnceAndInOrderDespiteExecutorKills(@TempDir Path directory) throws Exception {
         int keys = 6;
         int rowsPerKey = 20;
