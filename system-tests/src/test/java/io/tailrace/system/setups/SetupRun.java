@@ -12,7 +12,7 @@ final class SetupRun {
 
     private static final String ROW_FORMAT = "%-9s %-10s %-8s %4s %7s %7s %12s  %-7s  %s";
     static final String HEADER = ROW_FORMAT.formatted(
-            "house", "PostgreSQL", "Kafka", "rows", "missing", "doubled", "out of order", "result", "traits");
+            "setup", "PostgreSQL", "Kafka", "rows", "missing", "doubled", "out of order", "result", "traits");
 
     private final ServerSetup setup;
     private final List<String> problems = new ArrayList<>();
