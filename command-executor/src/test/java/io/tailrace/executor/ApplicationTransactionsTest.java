@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Transactions;
@@ -16,12 +19,14 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
@@ -29,11 +34,23 @@ import org.hibernate.context.internal.ManagedSessionContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Handlers that write through Hibernate and jOOQ commit together with their command. */
+/** Handlers that write through Hibernate and jOOQ commit together with their command or event. */
 @RealParts
 class ApplicationTransactionsTest {
+
+    /** The error of each failing event. The deferred constraint fails only at the commit. */
+    private static final Map<String, String> EVENT_ERRORS = Map.of(
+            "shop.violate",
+            "positive",
+            "shop.duplicate",
+            "one_total",
+            "shop.fail",
+            "declined",
+            "shop.rollback",
+            "rollback-only");
 
     @Entity(name = "invoice")
     static class Invoice {
@@ -92,6 +109,105 @@ class ApplicationTransactionsTest {
             assertThat(fixture.count("SELECT count(*) FROM effect WHERE note = 'jooq'"))
                     .isEqualTo(2);
         }
+    }
+
+    @Test
+    @Tag("ci")
+    void entitiesCommitWithTheInboxRowOfASubscription(Stack stack) throws Exception {
+        try (SessionFactory sessions = sessionFactory();
+                ExecutorFixture fixture = ExecutorFixture.open(stack)) {
+            String topic = stack.createTopic("events.shop", 1);
+            fixture.executor(prepareSubscription(fixture), new SimpleMeterRegistry(), eventHandlers(sessions));
+            UUID id = UUID.randomUUID();
+            fixture.sendEvent(topic, id, "shop.bill", "a", Map.of());
+            fixture.sendEvent(topic, id, "shop.bill", "a", Map.of());
+            fixture.sendEvent(topic, UUID.randomUUID(), "shop.bill", "a", Map.of());
+            EVENT_ERRORS.keySet().forEach(name -> fixture.sendEvent(topic, UUID.randomUUID(), name, null, Map.of()));
+
+            String count = "SELECT count(*) FROM tailrace.delivery WHERE ";
+            fixture.awaitCount(count + "status = 'COMPLETED' AND attempts = 0", 2);
+            EVENT_ERRORS.forEach((name, error) -> fixture.awaitCount(
+                    count + "attempts = 1 AND event_name = '%s' AND last_error ~ '%s'".formatted(name, error), 1));
+            assertThat(fixture.count("SELECT count(*) FROM invoice WHERE total > 1"))
+                    .isEqualTo(2);
+        }
+    }
+
+    @Test
+    void fastPathCommitsEntitiesAndRestoresTheCallersSession(Stack stack) throws Exception {
+        try (SessionFactory sessions = sessionFactory();
+                Session callers = sessions.openSession();
+                HikariDataSource own = new HikariDataSource();
+                ExecutorFixture fixture = ExecutorFixture.open(stack);
+                FastPath fast = new FastPath(
+                        prepareSubscription(fixture),
+                        "billing",
+                        eventHandlers(sessions),
+                        new SimpleMeterRegistry(),
+                        Clock.systemUTC())) {
+            own.setJdbcUrl(stack.jdbcUrl());
+            own.setMaximumPoolSize(1);
+            own.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
+            ManagedSessionContext.bind(callers);
+
+            for (Map.Entry<String, String> error : EVENT_ERRORS.entrySet()) {
+                assertThat(fast.dispatch(own, publish(stack, error.getKey()))
+                                .get(0)
+                                .error()
+                                .orElseThrow())
+                        .contains(error.getValue());
+            }
+            List<UUID> billed = publish(stack, "shop.bill");
+            assertThat(fast.dispatch(own, billed).get(0).outcome()).isEqualTo(FastPath.Outcome.HANDLED);
+            assertThat(fast.dispatch(own, billed).get(0).outcome()).isEqualTo(FastPath.Outcome.DUPLICATE);
+
+            assertThat(fixture.count("SELECT count(*) FROM invoice WHERE total > 1"))
+                    .isOne();
+            assertThat(fixture.count("SELECT count(*) FROM tailrace.delivery")).isOne();
+            assertThat(ManagedSessionContext.unbind(sessions)).isSameAs(callers);
+        }
+    }
+
+    private static TailraceConfig prepareSubscription(ExecutorFixture fixture) throws SQLException {
+        fixture.stack.execute(
+                "CREATE TABLE invoice (id uuid, total int CONSTRAINT positive CHECK (total > 0))",
+                "ALTER TABLE invoice ADD CONSTRAINT one_total UNIQUE (total) INITIALLY DEFERRED",
+                "INSERT INTO invoice (total) VALUES (1)");
+        return fixture.config.subscribing(List.of(new SubscriptionConfig(
+                "billing", List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 2, ExecutorTestConfigs.FAST_RETRY)));
+    }
+
+    private static List<UUID> publish(Stack stack, String name) throws SQLException {
+        try (Connection connection = stack.connect()) {
+            return Sql.list(
+                    connection,
+                    "INSERT INTO tailrace.outbox (event_name, payload) VALUES (?, '{}') RETURNING id",
+                    row -> row.getObject(1, UUID.class),
+                    name);
+        }
+    }
+
+    private static Handlers eventHandlers(SessionFactory sessions) {
+        AtomicInteger totals = new AtomicInteger(1);
+        EventHandler handler = EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> {
+            assertThat(event.connection().getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_READ_COMMITTED);
+            Invoice invoice = new Invoice();
+            invoice.id = event.id();
+            invoice.total = switch (event.name()) {
+                case "shop.violate" -> -1;
+                case "shop.duplicate" -> 1;
+                default -> totals.incrementAndGet();
+            };
+            sessions.getCurrentSession().persist(invoice);
+            if (event.name().equals("shop.rollback")) {
+                sessions.getCurrentSession().getTransaction().setRollbackOnly();
+            }
+            return event.name().equals("shop.fail") ? Result.failure("declined") : Result.success();
+        });
+        return Handlers.builder()
+                .add(handler)
+                .transactions(pool -> new HibernateTransaction(sessions, pool.getConnection()))
+                .build();
     }
 
     private static Handlers.Builder billingHandlers(SessionFactory sessions) {

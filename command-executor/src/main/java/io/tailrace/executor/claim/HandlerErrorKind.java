@@ -102,7 +102,7 @@ public enum HandlerErrorKind {
         return "ExecWithCheckOptions".equals(routine) || "exec_stmt_raise".equals(routine);
     }
 
-    private static Optional<SQLException> findSqlCause(Throwable thrown, Predicate<SQLException> predicate) {
+    static Optional<SQLException> findSqlCause(Throwable thrown, Predicate<SQLException> predicate) {
         // Guard against cyclic cause chains.
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {

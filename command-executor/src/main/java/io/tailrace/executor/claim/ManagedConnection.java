@@ -59,6 +59,9 @@ public final class ManagedConnection implements InvocationHandler {
             end(name.equals("commit"));
             return null;
         }
+        if (name.equals("equals") && arguments != null) {
+            return proxy == arguments[0];
+        }
         if (name.equals("isClosed") && current == null) {
             return false;
         }
@@ -100,8 +103,13 @@ public final class ManagedConnection implements InvocationHandler {
         }
     }
 
-    /** Frameworks wrap the driver's error. {@link HandlerErrorKind} finds it among the causes. */
+    /** Frameworks wrap the driver's error, often with a message that does not name the cause. */
     private static SQLException asSqlException(Exception error) {
-        return error instanceof SQLException sql ? sql : new SQLException(error.getMessage(), error);
+        if (error instanceof SQLException sql) {
+            return sql;
+        }
+        return HandlerErrorKind.findSqlCause(error, any -> true)
+                .map(cause -> new SQLException(cause.getMessage(), cause.getSQLState(), error))
+                .orElseGet(() -> new SQLException(error.getMessage(), error));
     }
 }
