@@ -34,14 +34,13 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     private static final String RELEASE = "RELEASE " + SAVEPOINT;
 
-    /** PostgreSQL quotes this text in its error, in every language. */
-    private static final String CLAIM_LOST = "tailrace: the claim is lost";
+    /** The SQLSTATE of {@code raise_claim_lost}. */
+    private static final String CLAIM_LOST = "TR001";
 
     private static final String NO_SAVEPOINT = "3B001";
 
-    /** Turns false into an error, so that the server does not reach the COMMIT. The timestamp prevents constant folding. */
-    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT CASE WHEN %s THEN true ELSE ('" + CLAIM_LOST
-            + " at ' || clock_timestamp())::boolean END; COMMIT";
+    /** Turns false into an error, so that the server does not reach the COMMIT. */
+    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT %s() WHERE NOT %s; COMMIT";
 
     private static final String REFUND = """
             UPDATE %1$s c
@@ -89,7 +88,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         this.limitMillis = Math.toIntExact(limit.toMillis());
         this.rowCondition = rowCondition;
         this.complete = "SELECT " + completion;
-        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
+        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(names.qualified("raise_claim_lost"), completion);
     }
 
     /** Returns the unmet database requirements, each with its fix. */
@@ -305,8 +304,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
             Sql.run(connection, sql, parameters);
             return true;
         } catch (SQLException error) {
-            if (NO_SAVEPOINT.equals(error.getSQLState())
-                    || String.valueOf(error.getMessage()).contains(CLAIM_LOST)) {
+            if (NO_SAVEPOINT.equals(error.getSQLState()) || CLAIM_LOST.equals(error.getSQLState())) {
                 return false;
             }
             throw error;
