@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that updates, deletes and DDL on the captured tables do not lose, duplicate or alter published rows. */
@@ -72,6 +73,26 @@ class TableChangesTest {
                     .filteredOn(
                             line -> (line.contains(" WARN ") || line.contains(" ERROR ")) && !line.contains("i.d.c.p"))
                     .isEmpty();
+        }
+    }
+
+    /** Debezium takes the optional index for the table's key. */
+    @Test
+    @Tag("ci")
+    void capturesWithUniqueIndexOnEventId(Stack stack) throws Exception {
+        String insert =
+                "INSERT INTO tailrace.outbox (id, event_name) VALUES (md5('%s')::uuid, '%s') ON CONFLICT (id) DO NOTHING";
+        EngineFixture.migrate(stack);
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            fixture.awaitState(Health.State.READY);
+            stack.execute("CREATE UNIQUE INDEX CONCURRENTLY ON tailrace.outbox (id)", insert.formatted(1, "a.first"));
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+        }
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.execute(insert.formatted(1, "a.duplicate"), insert.formatted(2, "a.second"));
+            assertThat(stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
+                    .extracting(record -> EngineFixture.header(record, "ce_type"))
+                    .containsExactlyInAnyOrder("a.first", "a.second");
         }
     }
 

@@ -16,6 +16,10 @@ final class SchemaComparison {
 
     private static final String MIGRATE = "run tailrace db migrate";
 
+    /** The optional index for {@code ON CONFLICT (id)}; see {@code docs/use/inserts.md}. */
+    private static final SchemaShape.Element UNIQUE_EVENT_ID =
+            new SchemaShape.Element("outbox", "unique index", "btree (id)");
+
     private final TableNames tables;
     private final SchemaShape expected;
     private final SchemaShape actual;
@@ -131,7 +135,8 @@ final class SchemaComparison {
 
     private void checkAdditional(SchemaShape.Element element, String actualValue) {
         boolean isTailraceTable = expected.relations().contains(element.relation());
-        if (!isTailraceTable || expected.definitions().containsKey(element)) {
+        boolean isOptionalIndex = element.equals(UNIQUE_EVENT_ID) && actualValue.equals("valid");
+        if (!isTailraceTable || isOptionalIndex || expected.definitions().containsKey(element)) {
             return;
         }
         if (element.kind().equals("column")

@@ -8,6 +8,7 @@ DECLARE
         (date_trunc('month', now() AT TIME ZONE 'UTC' + interval '7 days') + interval '1 month') AT TIME ZONE 'UTC';
     has_view boolean := pg_catalog.to_regclass(pg_catalog.format('%I.outbox_insert', ${schema_text})) IS NOT NULL;
     oldest timestamptz;
+    unique_id text;
     triggers json;
     own record;
     unread record;
@@ -21,6 +22,11 @@ BEGIN
     LOCK TABLE ${outbox} IN ACCESS EXCLUSIVE MODE;
     IF (SELECT relkind <> 'r' FROM pg_catalog.pg_class WHERE oid = ${outbox_text}::regclass) THEN
         RAISE EXCEPTION '% is already partitioned', ${outbox_text};
+    END IF;
+    SELECT indexrelid::regclass::text INTO unique_id FROM pg_catalog.pg_index
+        WHERE indrelid = ${outbox_text}::regclass AND indisunique AND pg_catalog.pg_get_indexdef(indexrelid) LIKE '% btree (id)';
+    IF FOUND THEN
+        RAISE EXCEPTION 'A partitioned outbox cannot have a unique index on id. Fix: stop using ON CONFLICT (id), then DROP INDEX %', unique_id;
     END IF;
     SELECT pg_catalog.json_object_agg(tgname, pg_catalog.pg_get_triggerdef(oid)) INTO triggers FROM pg_catalog.pg_trigger
         WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time');

@@ -164,16 +164,48 @@ class InsertFormsTest {
     @Test
     void optionalGrantsAllowReturningGeneratedValues(Stack stack) throws Exception {
         try (Connection application = connectAsWriter(stack)) {
-            for (String line : Files.readAllLines(Path.of("../docs/use/inserts.md"))) {
-                if (line.startsWith("GRANT ")) {
-                    stack.execute(line.replace("shop_app", role(stack)));
-                }
-            }
+            runDocumented(stack, "GRANT ");
             SchemaTestDatabase.runScript(
                     stack, Schema.partitionScript(TableNames.DEFAULT, SchemaTestDatabase.ownership(stack)));
             for (String table : List.of("outbox", "internal_command")) {
                 insert(stack, application, table, "", RETURNING_GENERATED);
                 assertDenied(application, "SELECT payload FROM tailrace." + table);
+            }
+        }
+    }
+
+    @Test
+    void optionalIndexSkipsDuplicateEvents(Stack stack) throws Exception {
+        String insert =
+                "INSERT INTO tailrace.%s (id, event_name) VALUES (md5('a')::uuid, 'a.b') ON CONFLICT %s DO NOTHING RETURNING id";
+        try (Connection application = connectAsWriter(stack);
+                Connection owner = stack.connect()) {
+            runDocumented(stack, "CREATE UNIQUE INDEX ");
+            assertThat(Schema.differences(owner, TableNames.DEFAULT)).isEmpty();
+            SchemaTestDatabase.migrate(stack);
+            assertThat(rows(application, insert.formatted("outbox_insert", "(id)")))
+                    .hasSize(1);
+            assertThat(rows(application, insert.formatted("outbox_insert", "(id)")))
+                    .isEmpty();
+            runDocumented(stack, "GRANT ");
+            assertThat(rows(application, insert.formatted("outbox", "(id)"))).isEmpty();
+
+            assertThatThrownBy(() ->
+                            Schema.partitionOutbox(owner, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack)))
+                    .hasMessageContaining("DROP INDEX tailrace.outbox_unique_id");
+            stack.execute("DROP INDEX tailrace.outbox_unique_id");
+            Schema.partitionOutbox(owner, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
+            String partition = SchemaTestDatabase.value(stack, "SELECT tableoid::regclass FROM tailrace.outbox");
+            stack.execute("CREATE UNIQUE INDEX ON " + partition + " (id)");
+            assertThat(rows(application, insert.formatted("outbox", ""))).isEmpty();
+            assertThat(Schema.differences(owner, TableNames.DEFAULT)).isEmpty();
+        }
+    }
+
+    private static void runDocumented(Stack stack, String prefix) throws Exception {
+        for (String line : Files.readAllLines(Path.of("../docs/use/inserts.md"))) {
+            if (line.startsWith(prefix)) {
+                stack.execute(line.replace("shop_app", role(stack)));
             }
         }
     }
