@@ -600,8 +600,9 @@
             <reuseForks>true</reuseForks>
             <!-- File system order varies, and could run a slow class last while the other forks are idle. -->
             <runOrder>alphabetical</runOrder>
-            <!-- Test JVMs are too short-lived to benefit from the C2 compiler. -->
-            <argLine>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+            <!-- Test JVMs are too short-lived to benefit from the C2 compiler, and spend much time loading classes.
+                 The processes of the proofs and the demo still verify bytecode. -->
+            <argLine>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <includes>
               <include>**/*Test.java</include>
             </includes>

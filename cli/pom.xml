@@ -15,7 +15,8 @@
   <description>The `tailrace` command, which runs the engine, router and executor and provides the operator tools.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <!-- This module is built when most others have finished. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

@@ -15,7 +15,8 @@
   <description>End-to-end tests of the pipeline, and checks of the module architecture.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <!-- This module is built when most others have finished. -->
+    <test.forks>3</test.forks>
     <!-- This module has only tests, which use the transitive dependencies of cli. -->
     <analyze.skip>true</analyze.skip>
   </properties>

@@ -10,6 +10,14 @@ import java.util.Map;
 /** A child JVM on the test's class path. Its output includes standard error, and a failed wait fails the test. Thread-safe. */
 public final class ChildJvm extends JavaProcess {
 
+    /** The options that the root pom gives to test JVMs. */
+    private static final List<String> QUICK_START = List.of(
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:MetaspaceSize=128m",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote");
+
     private ChildJvm(String mainClass, String classPath, List<String> command) {
         super(mainClass, classPath, command, null);
     }
@@ -59,8 +67,7 @@ public final class ChildJvm extends JavaProcess {
         public ChildJvm start() {
             List<String> command = new ArrayList<>();
             command.add("-Xmx" + heap);
-            command.add("-XX:+UseSerialGC");
-            command.add("-XX:TieredStopAtLevel=1");
+            command.addAll(QUICK_START);
             properties.forEach((key, value) -> command.add("-D" + key + "=" + value));
             command.add(mainClass);
             command.addAll(arguments);

@@ -20,7 +20,11 @@ final class SharedServers {
     synchronized EmbeddedPostgres postgres() {
         EmbeddedPostgres server = postgres;
         if (server == null) {
-            server = EmbeddedPostgres.builder().start();
+            // Tests crash the server but never the operating system, so written data survive without fsync.
+            server = EmbeddedPostgres.builder()
+                    .setting("fsync", "off")
+                    .setting("wal_init_zero", "off")
+                    .start();
             postgres = server;
         }
         return server;
