@@ -18,6 +18,7 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that closing the engine is idempotent and takes less than ten seconds in every state and outage. */
@@ -82,6 +83,7 @@ class StopTest {
     }
 
     @Test
+    @Tag("ci")
     void stopsWhileBrokerIsDown(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture inBatch = new EngineFixture(stack).started();

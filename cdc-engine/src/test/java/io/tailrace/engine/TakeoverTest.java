@@ -11,6 +11,7 @@ import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TcpProxy;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that only one of several engines streams, and that a standby takes over within a time limit. */
@@ -24,6 +25,7 @@ class TakeoverTest {
     private static final Duration MAX_TAKEOVER_AFTER_PAUSE = SlotLease.IDLE_TIMEOUT.plus(MAX_TAKEOVER_AFTER_KILL);
 
     @Test
+    @Tag("ci")
     void oneOfTwoStandbysTakesOverAfterKill(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String topic = stack.namespace() + ".raw.events";
@@ -75,6 +77,7 @@ class TakeoverTest {
     }
 
     @Test
+    @Tag("ci")
     void standbyTakesOverFromPausedHolderWithoutDuplicates(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm holder = EngineProcess.start(stack)) {

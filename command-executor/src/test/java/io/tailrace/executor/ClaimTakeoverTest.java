@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a row runs once when its worker is suspended, loses its connection or loses its partition. */
@@ -28,6 +29,7 @@ class ClaimTakeoverTest {
     private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(25);
 
     @Test
+    @Tag("ci")
     void keyOfSuspendedWorkerContinuesOnAnotherExecutor(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(HANDLER_TIMEOUT))) {
             UUID id = shop.sendDue("ship", "o-1");

@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a row that crashes the executor's process becomes a dead letter, while other rows lose no attempts. */
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 class CrashSuspectsTest {
 
     @Test
+    @Tag("ci")
     void crashingRowBecomesDeadLetterAndOthersCompleteOnce(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             Map<String, List<String>> expected = new HashMap<>();

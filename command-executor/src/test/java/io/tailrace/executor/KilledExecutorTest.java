@@ -24,7 +24,7 @@ class KilledExecutorTest {
                     + " AND status = 'COMPLETED'";
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void repeatedKillsKeepEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         int commands = 400;
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {

@@ -95,7 +95,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void repeatedKillsCauseNoLossDuplicatesOrReordering(Stack stack) {
         String ns = stack.namespace();
         long seed = System.nanoTime();

@@ -26,6 +26,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +85,7 @@ class RouterOutageTest {
     }
 
     @Test
+    @Tag("ci")
     void recoversFromBrokerAndTopicOutagesWithoutUsingAttempts() throws Exception {
         write("to.good", "to.deleted", "to.forbidden");
         awaitAll();

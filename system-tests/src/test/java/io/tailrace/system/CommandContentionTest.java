@@ -68,7 +68,7 @@ class CommandContentionTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void burstOfTenThousandSurvivesTerminatedConnections() throws Exception {
         int keys = 200;
         int each = 50;
@@ -86,7 +86,7 @@ class CommandContentionTest {
 
     /** Both are killed together in mid-burst. Capturing, scheduling and dispatching must each be atomic. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void burstSurvivesKillOfEngineAndRouter() throws SQLException {
         int keys = 40;
         int each = 50;

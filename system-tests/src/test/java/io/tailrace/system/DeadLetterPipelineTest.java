@@ -204,7 +204,7 @@ class DeadLetterPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void killedReplayResumesAndDeliversOnce() throws SQLException {
         createReplayableDeadLetters("killed");
         try (ChildJvm first = pipeline.cli("dlq", "replay", "--of", "events", "--name", "killed.*")) {

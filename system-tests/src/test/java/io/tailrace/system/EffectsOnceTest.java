@@ -42,7 +42,7 @@ class EffectsOnceTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void effectsCommitOnceDespiteExecutorKills() throws SQLException {
         // The commands are slow, so that every kill interrupts some. A few fail after their write.
         int commands = app.inTransaction(connection -> {

@@ -15,6 +15,7 @@ import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -54,12 +55,14 @@ class ExactlyOnceThroughKillsTest {
     }
 
     @Test
+    @Tag("ci")
     void deliversOnceDespiteEngineKills() throws SQLException {
         pipeline.start(PipelineStage.ROUTER);
         killRepeatedlyUnderLoad(PipelineStage.ENGINE);
     }
 
     @Test
+    @Tag("ci")
     void deliversOnceDespiteRouterKills() throws SQLException {
         pipeline.start(PipelineStage.ENGINE);
         killRepeatedlyUnderLoad(PipelineStage.ROUTER);

@@ -37,6 +37,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -96,6 +97,7 @@ class SecretLeakTest {
     }
 
     @Test
+    @Tag("ci")
     void secretAppearsOnlyInUnfinishedRowsAndPayloadTopics() throws SQLException {
         UUID delivered = insertEvent("shop.thing");
         UUID dead = insertEvent("void.thing");

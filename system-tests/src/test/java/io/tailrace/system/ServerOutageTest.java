@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -61,6 +62,7 @@ class ServerOutageTest {
     }
 
     @Test
+    @Tag("ci")
     void brokerOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         stack.kafka().stop();
@@ -72,6 +74,7 @@ class ServerOutageTest {
     }
 
     @Test
+    @Tag("ci")
     void databaseOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         // These fall due during the outage: the router dispatches them, but the executor cannot claim them.

@@ -37,6 +37,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -142,6 +143,7 @@ class UnusualRowsTest {
     }
 
     @Test
+    @Tag("ci")
     void oversizedRowsCanBeReplayedAfterLimitIsRaised() throws Exception {
         String large = "{ \"pad\" : \"" + "x".repeat(200_000) + "\"}";
         awaitDelivery(pipeline.destination("big"), insertEvent("big.small", "k", "{}"));

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 /**
  * Compares an event lane with a list model under random failures, overflows, outages, operator actions and crashes. The
@@ -32,15 +33,22 @@ class StoppedKeyPropertiesTest {
      * With halt-key, rows are delivered once and in order. A dead row blocks later rows until it is replayed, skipped
      * or discarded. A row that overflows the lane stops the key too, but an outage causes no overflow.
      */
-    @Property(tries = 300)
+    @Property(tries = 60)
     void noRowOvertakesStoppedRow(@ForAll long seed) {
         new Simulation(new Random(seed), true).run();
     }
 
     /** With continue, failed heads become dead letters and leave the lane. Only an outage lets a lane exceed its limit. */
-    @Property(tries = 300)
+    @Property(tries = 60)
     void continuingKeyLosesNoRows(@ForAll long seed) {
         new Simulation(new Random(seed), false).run();
+    }
+
+    @Property(tries = 300)
+    @Tag("long")
+    void bothPropertiesHoldForMoreSeeds(@ForAll long seed) {
+        noRowOvertakesStoppedRow(seed);
+        continuingKeyLosesNoRows(seed);
     }
 
     private static final class Simulation {
