@@ -106,12 +106,20 @@ public record GroupOffsetInitializer(
 
     /**
      * Whether the one deleted offset was a marker. If it was a record, the rest of its transaction follows: the marker, or a record
-     * that is as old as the retention. A deletion by size or by hand in the middle of a transaction cannot be recognized.
+     * that is as old as the retention. A deletion by size or by hand in the middle of a transaction is recognized only
+     * if an executor committed the offset as an unfinished row.
      */
     private boolean isAtDeletedMarker(PartitionOffsets partitionOffsets) {
         TopicPartition partition = partitionOffsets.partition();
         long first = partitionOffsets.earliest();
         if (!transactional || !partitionOffsets.offset().equals(Optional.of(first - 1))) {
+            return false;
+        }
+        OffsetAndMetadata commit = committed().get(partition);
+        if (commit != null
+                && OffsetMetadata.parse(commit.offset(), commit.metadata())
+                        .unfinished()
+                        .contains(first - 1)) {
             return false;
         }
         if (first == partitionOffsets.latest()) {

@@ -185,6 +185,20 @@ class GroupOffsetInitializerTest {
     }
 
     @Test
+    void doesNotMistakeUnfinishedRowForMarker() {
+        String progress = new OffsetMetadata(false, 1, 4, List.of(1L)).encode(OffsetMetadata.MAX_CHARS);
+        AdminCalls.await(admin.alterConsumerGroupOffsets(
+                        group,
+                        Map.of(partition0, new OffsetAndMetadata(1, progress), partition1, new OffsetAndMetadata(0)))
+                .all());
+        GroupOffsetInitializer initializer = new GroupOffsetInitializer(admin, config(), group).withTransactional(true);
+
+        assertThatThrownBy(() -> initializer.ensureOffsets(List.of(partition0.topic())))
+                .hasMessageContaining("up to 1 records, 1 to 1");
+        assertThat(initializer.areDeletedMarkers(Map.of(partition0, 1L))).isFalse();
+    }
+
+    @Test
     void acceptsCompleteOffsetsWithoutStoredState() {
         commitOffset(partition0, 4);
         assertThatThrownBy(this::ensure).isInstanceOf(StartRefused.class).hasMessageContaining(partition1.toString());
