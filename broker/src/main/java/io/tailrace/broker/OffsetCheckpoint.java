@@ -53,11 +53,17 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     void saveAtStart(Admin admin) {
         Map<String, String> stored = readStored();
         if (isRouter()) {
-            // Saving would wait for a killed router's open transaction. With the journal, the old checkpoint suffices.
-            Set<TopicPartition> covered = parse(admin, stored.get(OFFSETS_KEY)).keySet();
-            if (covered.contains(new OffsetJournal(config).partition())
-                    && covered.containsAll(
-                            AdminCalls.committedOffsets(admin, group).keySet())) {
+            // A new journal position would have to wait for a killed router's open transaction, so keep the old one.
+            var saved = parse(admin, stored.get(OFFSETS_KEY));
+            var committed = AdminCalls.committedOffsets(admin, group);
+            if (saved.containsKey(new OffsetJournal(config).partition())
+                    && saved.keySet().containsAll(committed.keySet())) {
+                // The journal lacks the commits of release 0.1.0.
+                saved.putAll(committed);
+                String offsets = format(admin, saved);
+                if (!offsets.equals(stored.get(OFFSETS_KEY))) {
+                    new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, offsets));
+                }
                 return;
             }
         }

@@ -159,13 +159,16 @@ public final class OffsetJournal {
                     && config.router().guarantee() == RouterConfig.Guarantee.EXACTLY_ONCE) {
                 return false; // A router may have run without the journal, as release 0.1.0 does.
             }
+            Map<TopicPartition, Long> journaled = new HashMap<>();
             scan.read(Map.of(journalPartition, from.offset()), end, OperationsTopic.READ_TIMEOUT, record -> {
                 String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
-                offsets.replace(
+                journaled.put(
                         new TopicPartition(input[0], Integer.parseInt(input[1])),
-                        new OffsetAndMetadata(
-                                Long.parseLong(Bytes.of(record.value()).utf8())));
+                        Long.parseLong(Bytes.of(record.value()).utf8()));
             });
+            // A checkpoint that was updated at a start can be ahead of the journal.
+            journaled.forEach((input, offset) -> offsets.computeIfPresent(
+                    input, (any, saved) -> offset > saved.offset() ? new OffsetAndMetadata(offset) : saved));
             return true;
         }
     }

@@ -119,6 +119,18 @@ class OffsetCheckpointTest {
     }
 
     @Test
+    void startRecordsCommitsThatTheJournalLacks() {
+        startRouter();
+        commit();
+        send(input.topic());
+        // Release 0.1.0 commits without the journal.
+        AdminCalls.await(admin.alterConsumerGroupOffsets(group, Map.of(input, new OffsetAndMetadata(2)))
+                .all());
+        startRouter();
+        assertThat(expireAndRestart()).isEqualTo(2);
+    }
+
+    @Test
     void routerCommitsWithoutRightsOnJournal() {
         for (AclOperation operation : List.of(AclOperation.ALL, AclOperation.CREATE, AclOperation.WRITE)) {
             AclBinding denied = deny(operation);
