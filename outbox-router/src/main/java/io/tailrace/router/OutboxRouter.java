@@ -301,7 +301,8 @@ public final class OutboxRouter implements Part {
         // Leave room for the delivery headers that the router adds.
         InputLimits inputLimits = new InputLimits(config.topics().maxCarriedBytes() - HeaderName.MAX_DELIVERY_BYTES);
         RowPolicies rules = new RowPolicies(inputLimits, limits, redactor(), deadLetterFormat());
-        RouterContext context = new RouterContext(topics, config.subscriptionNames(), decider, rules, metrics, clock);
+        RouterContext context = new RouterContext(
+                topics, config.subscriptionNames(), decider, rules, metrics, clock, firstOffsets::readsRetryTopic);
         startMetricCollectors(admin);
         register(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
         register(new CheckpointWriter(config), CheckpointWriter::close);

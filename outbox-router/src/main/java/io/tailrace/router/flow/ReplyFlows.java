@@ -9,8 +9,11 @@ import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.state.DueEntry;
 import io.tailrace.router.state.HistorySection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,16 +38,36 @@ final class ReplyFlows {
     private final Map<String, ReplyFlow> flows = new HashMap<>();
     private final Map<String, Long> absentSince = new HashMap<>();
 
-    ReplyFlows(TaskView task, List<String> configured) {
+    /** Subscriptions that replied without being configured. Stored, because a waiting row causes no further reply. */
+    private final Set<String> learned = new HashSet<>();
+
+    private final HistorySection learnedSection;
+    private final Predicate<String> readsRetryTopic;
+
+    ReplyFlows(TaskView task, RouterContext context) {
         this.task = task;
-        this.configured = configured;
+        this.configured = context.subscriptions();
+        this.readsRetryTopic = context.readsRetryTopic();
+        this.learnedSection = new HistorySection(task.history, HistorySection.Section.LEARNED_SUBSCRIPTIONS);
+        learnedSection.forEachValue(in -> learned.add(in.readString()));
         this.section = new HistorySection(task.history, HistorySection.Section.ABSENT_SUBSCRIPTIONS);
         section.forEachValue(in -> absentSince.put(in.readString(), in.readLong()));
     }
 
     /** Serves the configured subscriptions. May write to the stores. */
     void start() {
+        configured.forEach(this::removeLearned);
         configured.forEach(this::serve);
+    }
+
+    /** Serves a channel that has replied, also after a restart. */
+    ReplyFlow learn(String name) {
+        if (!flows.containsKey(name) && learned.add(name)) {
+            learnedSection.put(
+                    learnedSection.key().writeString(name),
+                    learnedSection.value().writeString(name));
+        }
+        return serve(name);
     }
 
     /** Serves a subscription from now on, and wakes the rows that waited for it. */
@@ -57,7 +80,10 @@ final class ReplyFlows {
 
     @Nullable
     ReplyFlow find(String name) {
-        return flows.get(name);
+        // Dispatching to a subscription whose topics were deleted would stop the task.
+        return learned.contains(name) && readsRetryTopic.test(name)
+                ? flows.computeIfAbsent(name, any -> new ReplyFlow(name, task))
+                : flows.get(name);
     }
 
     /** Postpones a lane of a subscription that is not served, by as long as it has been absent. */
@@ -95,6 +121,7 @@ final class ReplyFlows {
                     request.partition());
         } else if (task.lanes.deleteSubscription(name, task.now(), new WorkBudget(ROWS_PER_REQUEST, 0, () -> 0))) {
             task.finished.deleteSubscription(name);
+            removeLearned(name);
             removeAbsent(name);
             LOG.info(
                     "The router deleted the waiting rows of a removed subscription,"
@@ -104,6 +131,12 @@ final class ReplyFlows {
         } else {
             // The same key routes the request back to this partition.
             task.output.accept(new OutgoingRecord(request.topic(), request.key(), null, request.headers()));
+        }
+    }
+
+    private void removeLearned(String name) {
+        if (learned.remove(name)) {
+            learnedSection.delete(learnedSection.key().writeString(name));
         }
     }
 

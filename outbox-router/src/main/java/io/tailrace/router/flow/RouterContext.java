@@ -5,12 +5,14 @@ import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.RoutingDecider;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The configuration and services that all stream tasks of one router share.
  *
  * @param subscriptions the names of the configured subscriptions
  * @param clock the tasks' only source of time
+ * @param readsRetryTopic whether this router has found a subscription's retry topic since it started
  */
 public record RouterContext(
         Topics topics,
@@ -18,9 +20,21 @@ public record RouterContext(
         RoutingDecider decider,
         RowPolicies rules,
         RouterMetrics metrics,
-        InstantSource clock) {
+        InstantSource clock,
+        Predicate<String> readsRetryTopic) {
 
     public RouterContext {
         subscriptions = List.copyOf(subscriptions);
+    }
+
+    /** Assumes that the topics of every subscription exist. */
+    public RouterContext(
+            Topics topics,
+            List<String> subscriptions,
+            RoutingDecider decider,
+            RowPolicies rules,
+            RouterMetrics metrics,
+            InstantSource clock) {
+        this(topics, subscriptions, decider, rules, metrics, clock, any -> true);
     }
 }

@@ -74,7 +74,7 @@ public final class TaskRouter {
             Predicate<Throwable> isSystemic) {
         this.task = new TaskView(context, stores, taskMetrics, output, isSystemic);
         this.events = new EventFlow(task);
-        this.subscriptions = new ReplyFlows(task, context.subscriptions());
+        this.subscriptions = new ReplyFlows(task, context);
         this.commands = new CommandFlow(task, subscriptions);
         this.dueClock = task.dueIndex.clock();
         this.rollbackDetector = new ClockRollbackDetector(stores.history());
@@ -114,7 +114,7 @@ public final class TaskRouter {
                     "the topology reads topic %s, but no flow handles it; this is a bug in the router"
                             .formatted(topic));
         }
-        ReplyFlow flow = subscriptions.serve(parts[1]);
+        ReplyFlow flow = subscriptions.learn(parts[1]);
         return new TopicHandler(flow::onRetryRecord, flow::onMalformed);
     }
 

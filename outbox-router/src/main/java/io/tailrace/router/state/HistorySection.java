@@ -23,7 +23,8 @@ public record HistorySection(ByteStore store, Section section) {
         LATEST_INSTANT,
         ABSENT_SUBSCRIPTIONS,
         EPOCHS,
-        QUEUE_POSITION
+        QUEUE_POSITION,
+        LEARNED_SUBSCRIPTIONS
     }
 
     /** Starts a key. */

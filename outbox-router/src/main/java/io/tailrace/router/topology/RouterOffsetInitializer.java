@@ -51,6 +51,11 @@ public final class RouterOffsetInitializer {
         this.group = config.namespace().routerApplicationId();
     }
 
+    /** Whether this router has verified its offsets for the subscription's retry topic. */
+    public boolean readsRetryTopic(String subscription) {
+        return initialized.contains(topics.retry(subscription));
+    }
+
     OffsetJournal journal() {
         return journal;
     }

@@ -98,7 +98,8 @@ class StoreFormatTest {
                         HistorySection.Section.LATEST_INSTANT,
                         HistorySection.Section.ABSENT_SUBSCRIPTIONS,
                         HistorySection.Section.EPOCHS,
-                        HistorySection.Section.QUEUE_POSITION);
+                        HistorySection.Section.QUEUE_POSITION,
+                        HistorySection.Section.LEARNED_SUBSCRIPTIONS);
         assertHex(
                 new HistorySection(new MemoryStore(), HistorySection.Section.EPOCHS)
                         .key()

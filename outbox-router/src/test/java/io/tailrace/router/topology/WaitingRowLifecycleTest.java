@@ -313,7 +313,7 @@ class WaitingRowLifecycleTest {
         }
     }
 
-    private static void replyForSubscription(RouterTestDriver driver, RecordKind kind, String key, int row) {
+    static void replyForSubscription(RouterTestDriver driver, RecordKind kind, String key, int row) {
         Headers reply = RouterTestDriver.rawHeaders("row" + row, "sales.subscribed", key, kind)
                 .with(SEQ, "1:" + row)
                 .with(PLACE, "1:" + row)
@@ -370,7 +370,7 @@ class WaitingRowLifecycleTest {
         }
     }
 
-    private static RouterTestDriver restart(PreloadedStores stores, String... subscriptions) {
+    static RouterTestDriver restart(PreloadedStores stores, String... subscriptions) {
         return new RouterTestDriver(
                 stores, new InstanceSettings(List.of(subscriptions), RouterTestDriver.MAX_BYTES, true));
     }
