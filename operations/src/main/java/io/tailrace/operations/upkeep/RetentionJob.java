@@ -61,19 +61,29 @@ final class RetentionJob {
         this.clock = clock;
     }
 
+    /** Continues with the other channels and tables if one fails, and then throws the first failure. */
     void runPass(Connection connection, StoppableSleep sleeper) throws SQLException {
+        IndependentSteps steps = new IndependentSteps(sleeper);
         if (!retention.dead().isZero()) {
-            expire(Topics.EVENTS);
-            expire(Topics.COMMANDS);
-            for (String subscription : config.subscriptionNames()) {
-                expire(subscription);
-            }
-            // Also cancel dead commands that have no dead letter, for example because the topic was lost.
-            long rows = RowPurger.cancelDeadCommands(connection, tables, retention.dead(), sleeper);
-            if (rows > 0) {
-                LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
-            }
+            steps.run(() -> expire(Topics.EVENTS));
+            steps.run(() -> expireCommands(connection, sleeper));
+            config.subscriptionNames().forEach(subscription -> steps.run(() -> expire(subscription)));
         }
+        steps.run(() -> purgeFinishedRows(connection, steps, sleeper));
+        steps.throwFirstFailure();
+    }
+
+    private void expireCommands(Connection connection, StoppableSleep sleeper) throws SQLException {
+        expire(Topics.COMMANDS);
+        // Also cancel dead commands that have no dead letter, for example because the topic was lost.
+        long rows = RowPurger.cancelDeadCommands(connection, tables, retention.dead(), sleeper);
+        if (rows > 0) {
+            LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
+        }
+    }
+
+    private void purgeFinishedRows(Connection connection, IndependentSteps steps, StoppableSleep sleeper)
+            throws SQLException {
         if (!retention.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<ReadHorizon> horizon =
                     new EngineProgress(config.slot()).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, sleeper);
@@ -88,7 +98,7 @@ final class RetentionJob {
                 return;
             }
             Optional<Boolean> deleted = purgeLock.withLock(connection, LOCK_TIMEOUT, sleeper, () -> {
-                purge(connection, horizon.get(), sleeper);
+                purgeTables(connection, horizon.get(), steps, sleeper);
                 return true;
             });
             if (deleted.isEmpty() && sleeper.sleep(Duration.ZERO)) {
@@ -101,19 +111,16 @@ final class RetentionJob {
         RowPurger.deleteInsertTimes(connection, tables, sleeper);
     }
 
-    private void purge(Connection connection, ReadHorizon horizon, StoppableSleep sleeper) throws SQLException {
+    private void purgeTables(
+            Connection connection, ReadHorizon horizon, IndependentSteps steps, StoppableSleep sleeper) {
+        RowPurger commands = RowPurger.ofCommands(tables, Optional.empty());
+        steps.run(() -> purge(connection, commands, retention.done(), horizon, Set.of(), sleeper));
+        // A failure here must skip both tables: a dead letter that cannot be read may need any of their rows.
         Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
         letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
-        purge(connection, RowPurger.ofCommands(tables, Optional.empty()), retention.done(), horizon, Set.of(), sleeper);
-        purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper);
-        // The outbox comes last: it may be partitioned, and missing privileges on a partition end the pass.
-        purge(
-                connection,
-                RowPurger.ofEvents(tables, config.subscriptionNames()),
-                retention.done(),
-                horizon,
-                letters,
-                sleeper);
+        steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper));
+        RowPurger events = RowPurger.ofEvents(tables, config.subscriptionNames());
+        steps.run(() -> purge(connection, events, retention.done(), horizon, letters, sleeper));
     }
 
     private void expire(String channel) {

@@ -194,20 +194,9 @@ public final class Upkeep implements Part {
 
     /** Checks every channel, even if one fails, and then throws the first failure. */
     private void reconcile(Connection session) throws SQLException {
-        Exception first = null;
-        for (LostRowReconciler each : reconcilers) {
-            try {
-                each.runPass(session, sleeper);
-            } catch (SQLException | RuntimeException e) {
-                first = first == null ? e : first;
-            }
-        }
-        if (first instanceof SQLException sqlError) {
-            throw sqlError;
-        }
-        if (first instanceof RuntimeException error) {
-            throw error;
-        }
+        IndependentSteps steps = new IndependentSteps(sleeper);
+        reconcilers.forEach(each -> steps.run(() -> each.runPass(session, sleeper)));
+        steps.throwFirstFailure();
     }
 
     private void deactivate() {

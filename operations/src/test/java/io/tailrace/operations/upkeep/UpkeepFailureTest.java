@@ -1,18 +1,22 @@
 package io.tailrace.operations.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +41,30 @@ class UpkeepFailureTest {
         runUntilSecondFailure(config, InstantSource.system());
 
         assertThat(registry.get("tailrace.upkeep.woken.rows").counter().count()).isPositive();
+    }
+
+    @Tag("ci")
+    @Test
+    void retentionContinuesAfterUnreadableDeadLetterTopic(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        Duration week = Duration.ofDays(7);
+        TailraceConfig config = tables.config.with(new RetentionConfig(week, week, week));
+        new DeadLetterFixture(config);
+        tables.insertEvent(1, "8 days");
+        tables.insertCommand(11, "COMPLETED", "8 days", "now() - interval '8 days'");
+        stack.execute("DELETE FROM tailrace.dated_event");
+        // The topics of this subscription do not exist.
+        TailraceConfig broken = config.subscribing(List.of(new SubscriptionConfig("shipping", List.of("b.*"))));
+        RetentionJob job = new RetentionJob(
+                broken, new UpkeepMetrics(registry, "shop", broken.channels(), () -> true), InstantSource.system());
+
+        try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
+                Connection connection = stack.connect()) {
+            assertThatThrownBy(() -> job.runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1))))
+                    .hasMessageContaining("shipping.dlq");
+        }
+
+        assertThat(tables.rows()).as("the event may have a dead letter").containsExactly(1);
     }
 
     @Test
