@@ -30,6 +30,7 @@ public record TailraceService(
      * @return the exit code
      */
     public int run(GracefulShutdown shutdown, PrintWriter err, Runnable onReady) throws InterruptedException {
+        MonitoringServer.requireFreePort(config.http());
         if (partTypes.contains(PartType.EXECUTOR)) {
             shutdown.extendStopTimeout(config.executor().stopTimeout().plus(STOP_OVERHEAD));
         }

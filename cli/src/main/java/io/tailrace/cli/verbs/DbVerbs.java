@@ -184,6 +184,11 @@ public final class DbVerbs extends Verb.Group {
                                 .ifPresent(notice -> err().println("Notice: " + notice));
                     }
                 }
+                if (differences.isEmpty()) {
+                    differences = new GrantCheck(
+                                    connection, loadedConfig.source().tables(), schema.scope())
+                            .missing(schema.grants());
+                }
             }
             List<OutputRow> rows =
                     new ArrayList<>(differences.stream().map(CheckVerb::row).toList());

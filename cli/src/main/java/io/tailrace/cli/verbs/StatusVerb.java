@@ -10,6 +10,7 @@ import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.status.StatusCollector;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,6 +175,16 @@ public final class StatusVerb extends Verb.WithOutput {
                                     .collect(Collectors.joining(", "))
                             + "; " + report.dueCommands() + " of the pending are due");
         }
+        if (report.unknown().containsKey(StatusCollector.PAUSES)) {
+            row.with(prefix + "paused", formatAbsent(report.unknown(), StatusCollector.PAUSES));
+        }
+        report.pauses()
+                .forEach((channel, pauses) -> row.with(
+                        prefix + "paused " + channel,
+                        pauses.stream()
+                                .map(pause -> "%s (%s, %d waiting)"
+                                        .formatted(pause.name(), pause.kind().text(), pause.rows()))
+                                .collect(Collectors.joining(", "))));
     }
 
     private static String formatAbsent(Map<String, String> unknown, String item) {
@@ -242,6 +253,14 @@ public final class StatusVerb extends Verb.WithOutput {
         report.commands().forEach((status, count) -> commands.put(status.text(), count));
         commands.put("due", report.dueCommands());
         json.with("commands", commands);
+        List<OutputRow> pauses = new ArrayList<>();
+        report.pauses()
+                .forEach((channel, all) -> all.forEach(pause -> pauses.add(new OutputRow()
+                        .with("channel", channel)
+                        .with("name", pause.name())
+                        .with("kind", pause.kind().text())
+                        .with("rows", pause.rows()))));
+        json.with("pauses", pauses);
         json.with("engine", engine);
         return json;
     }

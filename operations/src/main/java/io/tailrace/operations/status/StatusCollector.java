@@ -13,6 +13,7 @@ import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.command.CommandInfo;
+import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
@@ -46,6 +47,7 @@ public final class StatusCollector {
     public static final String SLOT = "slot";
 
     public static final String COMMANDS = "commands";
+    public static final String PAUSES = "pauses";
     public static final String POSITION = "position";
     public static final String LAGS = "lags";
     public static final String DEAD_LETTERS = "deadLetters";
@@ -59,9 +61,6 @@ public final class StatusCollector {
                    pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn)::bigint, safe_wal_size,
                    to_jsonb(s) ->> 'failover'
             FROM pg_replication_slots s WHERE slot_name = ?""";
-
-    private static final String DUE =
-            "SELECT count(*) FROM %s WHERE status = 'PENDING' AND run_at <= now() AND coalesce(not_before, run_at) <= now()";
 
     private final TailraceConfig config;
     private final KafkaConfig kafka;
@@ -95,7 +94,8 @@ public final class StatusCollector {
      *
      * @param slot empty if the slot does not exist
      * @param position empty before the engine's first start
-     * @param dueCommands the number of pending commands that are due
+     * @param dueCommands the number of pending commands that are due and not blocked
+     * @param pauses by channel; omits channels without a pause
      * @param unknown as in {@link StatusReport}
      */
     public record SourceStatus(
@@ -104,6 +104,7 @@ public final class StatusCollector {
             Optional<Position> position,
             Map<CommandInfo.Status, Long> commands,
             long dueCommands,
+            Map<String, List<PauseAdmin.Pause>> pauses,
             Map<String, String> unknown) {
 
         private static final Pattern COMMIT = Pattern.compile("\"lsnCommit\":\"([0-9A-F]+)/([0-9A-F]+)\"");
@@ -219,6 +220,7 @@ public final class StatusCollector {
                         () -> new CommandAdmin(sourceConfig.source()).countByStatus(Optional.empty()),
                         Map.of()),
                 queries.run(COMMANDS, sourceSkipReason, () -> dueCommands(sourceConfig.source()), 0L),
+                queries.run(PAUSES, sourceSkipReason, () -> pauses(sourceConfig), Map.of()),
                 queries.unknown);
     }
 
@@ -240,8 +242,17 @@ public final class StatusCollector {
     }
 
     private static long dueCommands(SourceConfig source) {
-        String sql = DUE.formatted(source.tables().qualified(source.tables().internalCommand()));
-        return new OperatorDatabase(source).one("counting due commands", sql, row -> row.getLong(1));
+        return new CommandAdmin(source).countDetailed(Optional.empty()).due();
+    }
+
+    private static Map<String, List<PauseAdmin.Pause>> pauses(TailraceConfig sourceConfig) {
+        Map<String, List<PauseAdmin.Pause>> pauses = new TreeMap<>();
+        pauses.put(Topics.COMMANDS, new PauseAdmin(sourceConfig.source()).list());
+        for (String name : sourceConfig.subscriptionNames()) {
+            pauses.put(name, PauseAdmin.ofEvents(sourceConfig.source(), name).list());
+        }
+        pauses.values().removeIf(List::isEmpty);
+        return pauses;
     }
 
     private List<Lag> lags() {

@@ -1,0 +1,87 @@
+package io.tailrace.cli.verbs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cli.CliRunner;
+import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the verbs report pauses, missing grants and a taken port. */
+@RealParts
+@Tag("ci")
+class OperatorChecksTest {
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void statusShowsPauseAndDoesNotCallItsCommandsDue(Stack stack) throws Exception {
+        configure(stack, 0);
+        run("db", "migrate");
+        stack.execute(
+                "SELECT tailrace.pause_commands('mail', 'operator', 'maintenance')",
+                "INSERT INTO tailrace.internal_command (command_name, ordering_key) VALUES ('mail', 'a'), ('ship', 'a'), ('ship', 'b')",
+                "UPDATE tailrace.internal_command SET hold = 'mail', place = 1, turn = 1 WHERE command_name = 'mail'");
+
+        assertThat(run("status").out()).contains("1 of the pending are due").containsPattern("paused commands.* mail");
+    }
+
+    @Test
+    void dbCheckReportsMissingGrants(Stack stack) throws Exception {
+        configure(stack, 0);
+        String role = stack.database() + "_app";
+        stack.execute("CREATE ROLE " + role);
+        run("db", "migrate", "--grant-insert-to", role);
+        assertThat(run("db", "check", "--grant-insert-to", role).exitCode()).isZero();
+
+        stack.execute("REVOKE INSERT ON tailrace.outbox FROM " + role);
+        CliResult missing = run("db", "check", "--grant-to", role + ",misspelled", "-o", "json");
+        assertThat(missing.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(missing.out())
+                .contains(
+                        "INSERT on outbox",
+                        "EXECUTE on begin_delivery",
+                        "db migrate --grant-to " + role,
+                        "role misspelled");
+
+        run("db", "migrate", "--grant-to", role);
+        assertThat(run("db", "check", "--grant-to", role).exitCode()).isZero();
+    }
+
+    @Test
+    void takenPortIsRefusedBeforeAnyPartStarts(Stack stack) throws Exception {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            configure(stack, taken.getLocalPort());
+            // An engine that started would refuse the database, which is not migrated.
+            assertThat(run("run", "engine").err()).contains("http: cannot listen");
+        }
+    }
+
+    private void configure(Stack stack, int httpPort) throws Exception {
+        Files.writeString(directory.resolve("tailrace.yml"), """
+                namespace: %s
+                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
+                kafka: {bootstrap-servers: "%s"}
+                topics: {partitions: 1, replication: 1, min-insync-replicas: 1}
+                http: {host: 127.0.0.1, port: %d}
+                """.formatted(
+                stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers(), httpPort));
+    }
+
+    private CliResult run(String... arguments) {
+        List<String> line = new ArrayList<>(List.of(arguments));
+        line.addAll(List.of("-c", directory.resolve("tailrace.yml").toString()));
+        return CliRunner.tailrace(line.toArray(String[]::new));
+    }
+}
