@@ -26,6 +26,8 @@ import picocli.CommandLine.Option;
                 "Measures throughput, CPU, heap and latency from commit to Kafka, against Debezium and upper bounds.")
 final class CaptureBenchmark extends Benchmark {
 
+    private static final int LEAD_IN_SECONDS = 5;
+
     private static final Map<Figure, Contender> BASELINES = Map.of(
             Figure.TO_PEER, Contender.PEER_EVENTROUTER,
             Figure.TO_LIMIT_READ, Contender.LIMIT_READ,
@@ -93,8 +95,8 @@ final class CaptureBenchmark extends Benchmark {
             });
             if (seconds > 0) {
                 inEachRun(options.contenders(), (contender, run) -> {
-                    LatencySummary latency =
-                            new LatencyTrial(environment, each, rate, seconds).measure(contender, Optional.empty(), 0);
+                    LatencySummary latency = new LatencyTrial(environment, each, rate, LEAD_IN_SECONDS, seconds)
+                            .measure(contender, Optional.empty(), 0);
                     progress(contender.text() + suffix, run, latency.progressLine());
                     add(each, contender, run, latency);
                 });

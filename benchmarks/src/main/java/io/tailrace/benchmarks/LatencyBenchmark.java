@@ -29,6 +29,12 @@ final class LatencyBenchmark extends Benchmark {
     @Option(names = "--seconds", defaultValue = "20", description = "Duration of the measurement.")
     private int seconds;
 
+    @Option(
+            names = "--lead-in",
+            defaultValue = "60",
+            description = "Seconds of load before the measurement, to warm up the JIT compiler.")
+    private int leadIn;
+
     @Option(names = "--rate", defaultValue = "1000", description = "Events committed per second.")
     private int rate;
 
@@ -51,6 +57,7 @@ final class LatencyBenchmark extends Benchmark {
     void prepare() {
         options.resolve(Contender.LATENCY, WARM_UP);
         options.requireRange("--seconds", seconds, 1, 600);
+        options.requireRange("--lead-in", leadIn, 0, 600);
         options.requireRange("--rate", rate, 1, 50_000);
         options.requireRange("--timers", timers, 0, 10_000);
         options.require(options.warmRows() % 100 == 0, "--warm-up must be a multiple of 100");
@@ -72,7 +79,7 @@ final class LatencyBenchmark extends Benchmark {
     void measure(BenchmarkEnvironment environment) throws Exception {
         System.err.printf("writing %d warm-up rows%n", options.warmRows());
         environment.fill(0, TransactionSize.ONE);
-        LatencyTrial trial = new LatencyTrial(environment, TransactionSize.ONE, rate, seconds);
+        LatencyTrial trial = new LatencyTrial(environment, TransactionSize.ONE, rate, leadIn, seconds);
         inEachRun(subjects(), (subject, run) -> {
             String recording = subject.contender().text() + (subject.timers() ? "-timers-" : "-") + run;
             LatencySummary latency =
@@ -91,7 +98,10 @@ final class LatencyBenchmark extends Benchmark {
 
     @Override
     void putSettings(ObjectNode settings) {
-        settings.put("seconds", seconds).put("rowsPerSecond", rate).put("timersPerSecond", timers);
+        settings.put("seconds", seconds)
+                .put("rowsPerSecond", rate)
+                .put("timersPerSecond", timers)
+                .put("leadInSeconds", leadIn);
         putWarmUpAndRuns(settings);
     }
 
@@ -111,6 +121,8 @@ final class LatencyBenchmark extends Benchmark {
         report.atMost("tailrace-whole.p50Ms", 50, whole.get(Figure.P50));
         report.atMost("tailrace-whole.p99Ms", 250, whole.get(Figure.P99));
         report.atMost("timer.p99Ms", 100, timer.get(Figure.P99));
+        results.ratio(Figure.P99, Contender.TAILRACE_WHOLE, Contender.PEER_EVENTROUTER)
+                .ifPresent(ratio -> report.atMost("p99Ms.percentOf.peer-eventrouter", 150, 100 * ratio));
         report.putGoalsAndRuns(results);
     }
 }

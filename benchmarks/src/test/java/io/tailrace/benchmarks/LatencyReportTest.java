@@ -59,7 +59,7 @@ class LatencyReportTest {
     @Test
     void rotatesSubjectsBetweenRuns() {
         LatencyBenchmark benchmark = new LatencyBenchmark();
-        ReportFixtures.prepare(benchmark);
+        ReportFixtures.prepare(benchmark, "--contenders", "peer-eventrouter,tailrace-whole");
         assertThat(Benchmark.inOrderOf(1, benchmark.subjects())).containsExactly(PEER, WHOLE, TIMERS);
         assertThat(Benchmark.inOrderOf(2, benchmark.subjects())).containsExactly(WHOLE, TIMERS, PEER);
         assertThat(Benchmark.inOrderOf(3, benchmark.subjects())).containsExactly(TIMERS, PEER, WHOLE);

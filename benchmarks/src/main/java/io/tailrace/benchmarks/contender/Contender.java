@@ -18,6 +18,8 @@ public enum Contender {
     TAILRACE_MESSAGE("tailrace-message", OutboxKind.TAILRACE_MESSAGES),
     /** Copies raw records unchanged in Kafka transactions: the upper bound for a router. */
     LIMIT_COPY("limit-copy", OutboxKind.TAILRACE),
+    /** The engine, then a copy that commits after every poll: the lowest latency of two Kafka transactions. */
+    LIMIT_TWO_HOPS("limit-two-hops", OutboxKind.TAILRACE),
     /** Tailrace's router, from the raw topic to the destination, with the default audit feed. */
     TAILRACE_ROUTER("tailrace-router", OutboxKind.TAILRACE),
     /** Tailrace's router without the audit feed. */
@@ -39,7 +41,7 @@ public enum Contender {
     public static final List<Contender> ROUTE =
             List.of(LIMIT_COPY, PEER_EVENTROUTER, TAILRACE_ROUTER, TAILRACE_ROUTER_UNAUDITED);
 
-    public static final List<Contender> LATENCY = List.of(PEER_EVENTROUTER, TAILRACE_WHOLE);
+    public static final List<Contender> LATENCY = List.of(PEER_EVENTROUTER, LIMIT_TWO_HOPS, TAILRACE_WHOLE);
 
     public static final List<Contender> COMMANDS =
             List.of(PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED);
@@ -78,7 +80,7 @@ public enum Contender {
         return switch (this) {
             case LIMIT_READ, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
                 Optional.empty();
-            case LIMIT_READ_PRODUCE, LIMIT_COPY -> Optional.of(database.limitTopic());
+            case LIMIT_READ_PRODUCE, LIMIT_COPY, LIMIT_TWO_HOPS -> Optional.of(database.limitTopic());
             case PEER_EVENTROUTER -> Optional.of(database.peerTopic());
             case TAILRACE_TABLE, TAILRACE_MESSAGE -> Optional.of(database.rawTopic());
             case TAILRACE_ROUTER, TAILRACE_ROUTER_UNAUDITED, TAILRACE_WHOLE -> Optional.of(database.routedTopic());
@@ -102,13 +104,18 @@ public enum Contender {
 
     /** Whether a duplicate fails the run. The other contenders guarantee only at-least-once. */
     public boolean isExactlyOnce() {
-        return isTailrace() || this == LIMIT_COPY;
+        return isTailrace() || this == LIMIT_COPY || this == LIMIT_TWO_HOPS;
     }
 
     public boolean isTailrace() {
         return switch (this) {
-            case LIMIT_READ, LIMIT_READ_PRODUCE, LIMIT_COPY, PEER_EVENTROUTER, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED ->
-                false;
+            case LIMIT_READ,
+                    LIMIT_READ_PRODUCE,
+                    LIMIT_COPY,
+                    LIMIT_TWO_HOPS,
+                    PEER_EVENTROUTER,
+                    PEER_DB_SCHEDULER,
+                    PEER_SKIP_LOCKED -> false;
             case TAILRACE_TABLE,
                     TAILRACE_MESSAGE,
                     TAILRACE_ROUTER,

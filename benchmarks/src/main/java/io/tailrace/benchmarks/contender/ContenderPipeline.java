@@ -3,6 +3,7 @@ package io.tailrace.benchmarks.contender;
 import io.tailrace.embedded.harness.BackgroundThreads;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,7 +42,9 @@ interface ContenderPipeline extends AutoCloseable {
         return switch (contender) {
             case LIMIT_READ -> new ReplicationStreamPipeline.Reading(servers, database, arrivals);
             case LIMIT_READ_PRODUCE -> new ReplicationStreamPipeline.Producing(servers, database);
-            case LIMIT_COPY -> new CopyPipeline(servers, database);
+            case LIMIT_COPY -> new CopyPipeline(servers, database, Duration.ofMillis(100));
+            case LIMIT_TWO_HOPS ->
+                new Chained(tailrace.get().withEngine(), new CopyPipeline(servers, database, Duration.ZERO));
             case PEER_EVENTROUTER -> new EventRouterPipeline(servers, database, settings);
             case PEER_DB_SCHEDULER -> new DbSchedulerPipeline(servers.jdbcUrl(database), PollerSettings.of(settings));
             case PEER_SKIP_LOCKED -> new SkipLockedPipeline(servers.jdbcUrl(database), PollerSettings.of(settings));
@@ -53,6 +56,27 @@ interface ContenderPipeline extends AutoCloseable {
             case TAILRACE_COMMANDS_SHARED ->
                 tailrace.get().withEngine().withRouter().withExecutor(true);
         };
+    }
+
+    /** Two pipelines, of which the second reads what the first delivers. */
+    record Chained(ContenderPipeline first, ContenderPipeline second) implements ContenderPipeline {
+        @Override
+        public void start() {
+            first.start();
+            second.start();
+        }
+
+        @Override
+        public long delivered() {
+            return Math.min(first.delivered(), second.delivered());
+        }
+
+        @Override
+        public void close() throws IOException {
+            try (first) {
+                second.close();
+            }
+        }
     }
 
     /** A pipeline that runs on its own threads and counts its rows itself. */

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -22,12 +21,12 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class CopyPipeline extends ContenderPipeline.Threaded {
 
-    private static final long COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
     private final ServerAddresses servers;
     private final BenchmarkDatabase database;
+    private final long commitIntervalNanos;
 
-    CopyPipeline(ServerAddresses servers, BenchmarkDatabase database) {
+    CopyPipeline(ServerAddresses servers, BenchmarkDatabase database, Duration commitInterval) {
+        this.commitIntervalNanos = commitInterval.toNanos();
         this.servers = servers;
         this.database = database;
     }
@@ -40,8 +39,8 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
     private void run() {
         Map<String, ?> settings = Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(database.rawTopic()), settings);
-                KafkaProducer<byte[], byte[]> producer =
-                        servers.producer(Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, group()))) {
+                KafkaProducer<byte[], byte[]> producer = servers.producer(Map.of(
+                        ProducerConfig.TRANSACTIONAL_ID_CONFIG, group(), ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2))) {
             producer.initTransactions();
             copy(consumer, producer);
         }
@@ -59,7 +58,7 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
                 producer.send(
                         new ProducerRecord<>(database.limitTopic(), null, null, row.key(), row.value(), row.headers()));
             }
-            if (uncommitted > 0 && System.nanoTime() - startNanos >= COMMIT_INTERVAL_NANOS) {
+            if (uncommitted > 0 && System.nanoTime() - startNanos >= commitIntervalNanos) {
                 Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
                 consumer.assignment()
                         .forEach(partition ->

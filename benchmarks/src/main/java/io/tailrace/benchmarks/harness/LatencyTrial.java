@@ -14,11 +14,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 
-/** Measures how soon a contender delivers rows that are written at a steady rate. */
-public record LatencyTrial(BenchmarkEnvironment environment, TransactionSize shape, int rowsPerSecond, int seconds) {
-
-    /** From the first delivered row to the first measured one. */
-    private static final long SETTLE_SECONDS = 5;
+/**
+ * Measures how soon a contender delivers rows that are written at a steady rate.
+ *
+ * @param leadIn the seconds from the first delivered row to the first measured one
+ */
+public record LatencyTrial(
+        BenchmarkEnvironment environment, TransactionSize shape, int rowsPerSecond, int leadIn, int seconds) {
 
     /** From the insert of a command to when it is due. */
     private static final long AHEAD_MICROS = TimeUnit.SECONDS.toMicros(3);
@@ -63,7 +65,7 @@ public record LatencyTrial(BenchmarkEnvironment environment, TransactionSize sha
             }
             flows.forEach(flow -> flow.await(1));
             RowFlow measured = flows.get(0);
-            Wait.millis(1000 * SETTLE_SECONDS);
+            Wait.millis(1000L * leadIn);
             int from = measured.writer().nextRow();
             Wait.millis(1000L * seconds);
             int to = measured.writer().nextRow();
@@ -111,6 +113,6 @@ public record LatencyTrial(BenchmarkEnvironment environment, TransactionSize sha
     }
 
     private int maxRows(int perSecond) {
-        return Math.toIntExact((seconds + SETTLE_SECONDS + 2 * TIMEOUT.toSeconds()) * perSecond);
+        return Math.toIntExact((seconds + leadIn + 2 * TIMEOUT.toSeconds()) * perSecond);
     }
 }
