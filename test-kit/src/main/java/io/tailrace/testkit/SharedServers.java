@@ -20,11 +20,7 @@ final class SharedServers {
     synchronized EmbeddedPostgres postgres() {
         EmbeddedPostgres server = postgres;
         if (server == null) {
-            // Tests crash the server but never the operating system, so written data survive without fsync.
-            server = EmbeddedPostgres.builder()
-                    .setting("fsync", "off")
-                    .setting("wal_init_zero", "off")
-                    .start();
+            server = EmbeddedPostgres.builder().start();
             postgres = server;
         }
         return server;
