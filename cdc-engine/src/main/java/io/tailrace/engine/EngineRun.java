@@ -216,6 +216,8 @@ final class EngineRun {
                         .map(last::withResourceIds))
                 .ifPresent(rawProducer::commit);
         requireNoProblems(result.problems());
+        result.failoverWarning()
+                .ifPresent(warning -> LOG.warn("The timeline has changed: {}: slot={}", warning, config.slot()));
         WalPosition from = result.resumePosition().orElseThrow();
         // Committed before the first row. From now on a missing position counts as lost, and this version of the
         // publication is the baseline for detecting changes.

@@ -53,7 +53,7 @@ public record EngineTopics(TailraceConfig config) {
 
     /** See {@link PositionTopic#readLast}. */
     public Optional<WalPosition> lastPosition(TopicIds ids) {
-        return ids.positions().isEmpty() ? Optional.empty() : positions().readLast();
+        return ids.positions().isEmpty() ? Optional.empty() : positions().readLast(ids);
     }
 
     /** Creates a producer. It fences no other producer until {@link RawProducer#initTransactions} is called. */
@@ -67,7 +67,11 @@ public record EngineTopics(TailraceConfig config) {
     }
 
     private PositionTopic positions() {
-        return new PositionTopic(config.kafka(), config.topicNames().positions(), config.slot());
+        return new PositionTopic(
+                config.kafka(),
+                config.topicNames().positions(),
+                config.slot(),
+                config.topics().partitions());
     }
 
     private TopicIds ids(TopicProvisioner keeper) {

@@ -3,7 +3,6 @@ package io.tailrace.engine.recovery;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
@@ -12,6 +11,7 @@ import io.tailrace.engine.source.PreflightCheck;
 import io.tailrace.engine.source.PreflightCheck.Problem;
 import io.tailrace.engine.source.PreflightResult;
 import io.tailrace.engine.source.RecreatedSlot;
+import io.tailrace.engine.source.SlotBacklog;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
@@ -21,8 +21,10 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,16 +43,16 @@ import org.slf4j.LoggerFactory;
  * 3 scan the raw topics             unchanged                        starts over
  * 4 mark the source as started,     engine is refused                starts over
  *   store a refusal
- * 5 replace the slot                slot is missing or ahead of the  replaces it again; newer rows are in
+ * 5 advance or replace the slot     slot is missing or ahead of the  moves it again; newer rows are in
  *                                   position; engine is refused      the new snapshot
  * 6 publish missing rows in chunks  the same, some rows published    finds those, publishes the rest
  * 7 commit the new slot's position, done; engine starts              finds nothing missing, but still
- *   then clear the refusal                                           replaces the slot
+ *   then clear the refusal                                           moves the slot
  * </pre>
  *
  * <p>No row is duplicated: the topics are scanned after fencing, and a later recovery finds the records of step 6. No
- * row is lost: it is either in the new slot's snapshot or in its stream. Publishing from the tables always replaces the
- * slot, so there is only one path to test.
+ * row is lost: it is either in the new slot's snapshot or in its stream. A readable slot is advanced and never
+ * dropped, because it holds the only copy of the events of {@code emit}.
  *
  * <p>Single use; not thread-safe.
  */
@@ -83,6 +85,8 @@ public final class GapRecovery {
     private final PreflightCheck preflight;
     private final SourceDatabase source;
     private final EngineTopics topics;
+    private final SlotBacklog backlog;
+    private final List<String> warnings = new ArrayList<>();
 
     /** @param progress receives a message for each step */
     public GapRecovery(TailraceConfig config, RecoveryRequest request, Clock clock, Consumer<String> progress) {
@@ -94,6 +98,7 @@ public final class GapRecovery {
         this.preflight = PreflightCheck.of(config);
         this.source = new SourceDatabase(connections, preflight);
         this.topics = new EngineTopics(config);
+        this.backlog = new SlotBacklog(config.slot(), config.publication());
     }
 
     /**
@@ -158,15 +163,14 @@ public final class GapRecovery {
 
     private RecoveryResult publishFromTables(PreflightResult assessment, SlotLease lease, RawProducer producer)
             throws SQLException {
-        refuseUnreadMessages(assessment);
+        OptionalLong unread = countUnreadMessages(assessment);
+        refuseUnreadMessages(assessment, unread.orElse(0));
         try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
-            // It may refuse, so it comes before the slot is replaced.
+            // It may refuse, so it comes before the slot is moved.
             Optional<Instant> since = comparisonStart(assessment, scanner);
-            // The scan may have taken minutes.
-            refuseUnreadMessages(assessment);
             long startLsn;
-            try (RecreatedSlot slot = replaceSlot(lease)) {
+            try (RecreatedSlot slot = moveSlot(assessment, lease, unread.isPresent())) {
                 progress.accept("comparing the tables with the raw topics");
                 comparison.compare(Optional.of(slot), since);
                 startLsn = slot.startLsn();
@@ -189,22 +193,31 @@ public final class GapRecovery {
                             + " If rows were skipped while the publication was altered, run: tailrace engine recover --from-table --dry-run");
         }
         RawTopicScanner scanner = new RawTopicScanner(config, null, progress);
+        if (assessment.isResumable()) {
+            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null)
+                    .withSlotKept(assessment.resumePosition().orElseThrow());
+        }
+        OptionalLong unread = countUnreadMessages(assessment);
+        if (unread.orElse(0) > 0) {
+            return resumeAfterPublishedRows(assessment);
+        }
         // Without a position, the epoch must be read from the raw topics.
         if (assessment.lastPosition().isEmpty()) {
             scanner.scan(assessment.resourceIds());
         }
-        if (assessment.isResumable()) {
-            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null)
-                    .withSlotKept();
-        }
-        if (countUnreadMessages(assessment) > 0) {
-            // The position is missing or may belong to another WAL history, so the engine reads all that the slot
-            // holds.
-            long confirmedLsn = assessment.facts().slot().orElseThrow().confirmedLsn();
-            return buildResult(assessment, scanner, confirmedLsn, null).withSlotKept();
-        }
-        try (RecreatedSlot slot = replaceSlot(lease)) {
+        try (RecreatedSlot slot = moveSlot(assessment, lease, unread.isPresent())) {
             return buildResult(assessment, scanner, slot.startLsn(), null);
+        }
+    }
+
+    /** The position is missing or may belong to another WAL history, so it is derived from the slot and the raw topics. */
+    private RecoveryResult resumeAfterPublishedRows(PreflightResult assessment) throws SQLException {
+        try (TableTopicComparison records = TableTopicComparison.open(connections, preflight)) {
+            RawTopicScanner scanner = new RawTopicScanner(config, records, progress).scan(assessment.resourceIds());
+            long confirmedLsn = assessment.facts().slot().orElseThrow().confirmedLsn();
+            RecoveryResult result = buildResult(assessment, scanner, confirmedLsn, null);
+            return result.withSlotKept(
+                    backlog.lastPublished(records, result.position()).orElse(result.position()));
         }
     }
 
@@ -222,11 +235,18 @@ public final class GapRecovery {
                 epoch,
                 compared,
                 MissingRowPublisher.PublishedCounts.NONE,
-                false);
+                null,
+                List.copyOf(warnings));
     }
 
-    private static RecoveryReport.ComparisonSummary summarize(RawTopicScanner scanner, TableTopicComparison comparison)
+    private RecoveryReport.ComparisonSummary summarize(RawTopicScanner scanner, TableTopicComparison comparison)
             throws SQLException {
+        long ambiguous = comparison.countMissingWithPublishedId();
+        if (ambiguous > 0) {
+            warnings.add(("%,d missing events have the same id as a published record, and count as new events."
+                            + " If release 0.1.0 stored one with a future occurred_at, it may be a duplicate with the same ce_id")
+                    .formatted(ambiguous));
+        }
         return new RecoveryReport.ComparisonSummary(
                 scanner.count(RecordKind.EVENT),
                 scanner.count(RecordKind.COMMAND),
@@ -259,46 +279,59 @@ public final class GapRecovery {
         return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
     }
 
-    /** Applications may call {@code emit} whatever {@code outbox.mode} says. */
-    private long countUnreadMessages(PreflightResult assessment) throws SQLException {
+    /** Applications may call {@code emit} whatever {@code outbox.mode} says. Empty if the slot cannot be read. */
+    private OptionalLong countUnreadMessages(PreflightResult assessment) throws SQLException {
         if (assessment.facts().slot().isEmpty() || !assessment.sourceProblems().isEmpty()) {
-            return 0; // The slot is missing or invalidated.
+            return OptionalLong.empty(); // The slot is missing or invalidated.
         }
         try {
-            return RecreatedSlot.countUnreadMessages(
-                    connections, config.slot(), config.publication(), ChangeMapper.OUTBOX_PREFIX);
+            return OptionalLong.of(backlog.countEvents(connections, SlotBacklog.END_OF_WAL));
         } catch (SQLException e) {
             if (!UNREADABLE_SLOT.contains(String.valueOf(e.getSQLState()))) {
                 throw e;
             }
             progress.accept("the slot cannot be read, so any events of emit in it are lost: " + e.getMessage());
-            return 0;
+            return OptionalLong.empty();
         }
     }
 
-    private void refuseUnreadMessages(PreflightResult assessment) throws SQLException {
-        long unread = countUnreadMessages(assessment);
+    private void refuseUnreadMessages(PreflightResult assessment, long unread) {
         if (unread > 0) {
             String first = assessment.refusals().isEmpty()
                     ? ""
                     : "tailrace engine recover --accept-gap --note WHY (it keeps the slot), then ";
             throw new StartRefused(
-                    ("--from-table replaces the slot, which holds the only copy of up to %s events written by emit."
+                    ("Recovery would skip the slot's backlog, which holds the only copy of up to %s events written by emit."
                                     + "\n  To keep them, run %san engine until it has caught up. Pause the callers of emit and repeat --from-table."
                                     + "\n  To give them up: SELECT pg_drop_replication_slot('%s')")
                             .formatted(unread, first, config.slot()));
         }
     }
 
-    /**
-     * Blocks engine starts, then replaces the slot. The new slot alone would not block them: on a restored database it
-     * may start before the position.
-     */
-    private RecreatedSlot replaceSlot(SlotLease lease) throws SQLException {
+    /** Makes the slot start at a new snapshot. Refuses, with the slot unchanged, if that would skip an event of {@code emit}. */
+    private RecreatedSlot moveSlot(PreflightResult assessment, SlotLease lease, boolean readable) throws SQLException {
+        if (!readable || !RecreatedSlot.isReusable(connections, config.slot())) {
+            warnings.add("the slot was missing or unusable: any events of emit that committed in the gap are lost");
+            blockEngineStarts(lease);
+            return RecreatedSlot.replace(connections, config.slot(), progress);
+        }
+        RecreatedSlot snapshot = RecreatedSlot.beside(connections, config.slot(), progress);
+        try {
+            refuseUnreadMessages(assessment, backlog.countEvents(connections, snapshot.startLsn()));
+            blockEngineStarts(lease);
+            snapshot.advance(connections, config.slot());
+            return snapshot;
+        } catch (SQLException | RuntimeException e) {
+            snapshot.close();
+            throw e;
+        }
+    }
+
+    /** The moved slot alone would not block an engine: on a restored database it may start before the position. */
+    private void blockEngineStarts(SlotLease lease) throws SQLException {
         source.markStarted();
         lease.verifyHeld();
         source.storeRefusal("A recovery was interrupted. Run it again: tailrace engine recover --from-table");
-        return RecreatedSlot.replace(connections, config.slot(), progress);
     }
 
     private SlotLease acquireLease() throws SQLException {

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param gapTo the LSN at which the gap ends
  * @param epochBefore the raw topics' epoch before the recovery
+ * @param keptAt where the engine resumes in a slot that was left unchanged; null if the slot was moved
+ * @param warnings notes collected during the recovery
  */
 record RecoveryResult(
         RecoveryRequest request,
@@ -28,7 +30,8 @@ record RecoveryResult(
         int epochBefore,
         RecoveryReport.@Nullable ComparisonSummary compared,
         MissingRowPublisher.PublishedCounts published,
-        boolean keepsSlot) {
+        @Nullable WalPosition keptAt,
+        List<String> warnings) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -41,21 +44,22 @@ record RecoveryResult(
     }
 
     RecoveryResult withPublished(MissingRowPublisher.PublishedCounts counts) {
-        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, counts, keepsSlot);
+        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, counts, keptAt, warnings);
     }
 
-    RecoveryResult withSlotKept() {
-        return new RecoveryResult(request, slot, preflight, gapTo, epochBefore, compared, published, true);
+    RecoveryResult withSlotKept(WalPosition position) {
+        return new RecoveryResult(
+                request, slot, preflight, gapTo, epochBefore, compared, published, position, warnings);
     }
 
     private boolean keepsPosition() {
-        return keepsSlot && preflight.isResumable();
+        return keptAt != null && preflight.isResumable();
     }
 
     /** The position at which the engine resumes. */
     WalPosition position() {
-        if (keepsPosition()) {
-            return preflight.resumePosition().orElseThrow();
+        if (keptAt != null) {
+            return keptAt;
         }
         return WalPosition.initial(
                         preflight.facts().systemId(), preflight.facts().timeline(), slot(), gapTo)
@@ -101,7 +105,8 @@ record RecoveryResult(
     }
 
     private List<String> notes() {
-        List<String> notes = new ArrayList<>();
+        List<String> notes = new ArrayList<>(warnings);
+        preflight.failoverWarning().ifPresent(notes::add);
         RecoveryReport.ComparisonSummary comparison = compared;
         if (comparison != null) {
             addDeletedRowNotes(comparison, notes);
@@ -118,9 +123,9 @@ record RecoveryResult(
                                 .formatted(comparison.commands().inProgress()));
             }
         }
-        if (keepsSlot && !keepsPosition()) {
+        if (keptAt != null && !keepsPosition()) {
             notes.add(
-                    "the slot is kept for its events of emit: rows that were already captured after %s will be published twice"
+                    "the slot is kept for its events of emit: the engine resumes after the last row in the raw topics. Rows after %s are published twice only if their records were deleted"
                             .formatted(Lsn.format(gapTo)));
         }
         if (keepsPosition()) {

@@ -58,6 +58,16 @@ public record PreflightResult(
                 .orElse(facts.owner().map(Owner::started).orElse(false));
     }
 
+    /** Present after a failover or restore. Handlers' commits are not captured, so the engine cannot tell whether any was lost. */
+    public Optional<String> failoverWarning() {
+        return lastPosition
+                .filter(last -> last.timeline() != facts.timeline())
+                .map(
+                        last ->
+                                "the database was promoted or restored. If it lost the last commits of event handlers, their effects are"
+                                        + " lost and the events are not delivered again. Only a synchronous standby prevents that");
+    }
+
     /** The LSN up to which rows were certainly captured. */
     public String gapFrom() {
         return lastPosition

@@ -1,19 +1,22 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * A replication slot recreated by a recovery, with its exported snapshot. Transactions that committed before {@link
+ * A replication slot created by a recovery, with its exported snapshot. Transactions that committed before {@link
  * #startLsn()} are in the snapshot and later ones in the stream, never in both. Another session can import the snapshot
  * until this object is closed.
  */
 public record RecreatedSlot(Connection connection, long startLsn, String snapshot) implements AutoCloseable {
+
+    private static final String NO_FREE_SLOT = "53400";
 
     /**
      * Drops the slot if it exists and creates it again. Blocks until the open transactions have ended.
@@ -23,20 +26,49 @@ public record RecreatedSlot(Connection connection, long startLsn, String snapsho
      */
     public static RecreatedSlot replace(SourceConnections connections, String slot, Consumer<String> progress)
             throws SQLException {
-        String application = "tailrace-recover-" + slot;
-        boolean supportsFailover;
-        try (Connection sql = connections.openSql(application)) {
+        try (Connection sql = connections.openSql("tailrace-recover-" + slot)) {
             Sql.run(
                     sql,
                     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = ?",
                     slot);
+        }
+        return create(connections, slot, false, progress);
+    }
+
+    /** Creates a temporary slot beside the given one, only for its snapshot. Blocks until the open transactions have ended. */
+    public static RecreatedSlot beside(SourceConnections connections, String slot, Consumer<String> progress)
+            throws SQLException {
+        try {
+            return create(connections, slot, true, progress);
+        } catch (SQLException e) {
+            if (!NO_FREE_SLOT.equals(e.getSQLState())) {
+                throw e;
+            }
+            StartRefused refused = new StartRefused(
+                    ("Recovery needs a temporary replication slot, and all are in use. Raise max_replication_slots."
+                                    + " If no application calls emit, you can instead run SELECT pg_drop_replication_slot('%s') and recover again")
+                            .formatted(slot));
+            refused.initCause(e);
+            throw refused;
+        }
+    }
+
+    private static RecreatedSlot create(
+            SourceConnections connections, String slot, boolean temporary, Consumer<String> progress)
+            throws SQLException {
+        String application = "tailrace-recover-" + slot;
+        boolean supportsFailover;
+        try (Connection sql = connections.openSql(application)) {
             openTransactions(sql)
                     .forEach(transaction -> progress.accept("the new slot waits for the end of: " + transaction));
             supportsFailover = sql.getMetaData().getDatabaseMajorVersion() >= 17;
         }
         Connection replication = connections.openReplicationWithoutTimeout(application);
+        String name = temporary
+                ? TableNames.quoted("recovery_" + UUID.randomUUID().toString().replace("-", "")) + " TEMPORARY"
+                : TableNames.quoted(slot);
         String create = "CREATE_REPLICATION_SLOT %s LOGICAL pgoutput (SNAPSHOT 'export'%s)"
-                .formatted(TableNames.quoted(slot), supportsFailover ? ", FAILOVER true" : "");
+                .formatted(name, supportsFailover && !temporary ? ", FAILOVER true" : "");
         try {
             return Sql.one(
                     replication,
@@ -49,23 +81,33 @@ public record RecreatedSlot(Connection connection, long startLsn, String snapsho
         }
     }
 
-    /** Counts the logical messages with a prefix that replacing a slot would drop. Decodes the slot's backlog without consuming it. */
-    public static long countUnreadMessages(
-            SourceConnections connections, String slot, String publication, String prefix) throws SQLException {
-        // A message of pgoutput: 'M', flags (1 byte), LSN (8 bytes), prefix, NUL.
-        String query = """
-                SELECT count(*)
-                  FROM pg_logical_slot_peek_binary_changes(?, NULL, NULL,
-                           'proto_version', '1', 'publication_names', quote_ident(?), 'messages', 'true')
-                 WHERE get_byte(data, 0) = ascii('M') AND position(? IN data) = 11
-                """;
-        try (Connection sql = connections.openWithoutTimeout("tailrace-recover-" + slot)) {
-            byte[] start = (prefix + '\0').getBytes(StandardCharsets.UTF_8);
-            return Sql.one(sql, query, row -> row.getLong(1), slot, publication, start);
+    /** Whether an existing slot, once advanced, is equivalent to a new one. */
+    public static boolean isReusable(SourceConnections connections, String slot) throws SQLException {
+        try (Connection sql = connections.openSql("tailrace-recover-" + slot)) {
+            return Sql.isTrue(
+                    sql,
+                    "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ? AND NOT two_phase"
+                            + " AND confirmed_flush_lsn <= pg_current_wal_flush_lsn())",
+                    slot);
         }
     }
 
-    /** Ends the snapshot export. The slot remains, and a session that imported the snapshot keeps it. */
+    /** Advances another slot to this snapshot, and makes it a failover slot where the server supports that. */
+    public void advance(SourceConnections connections, String slot) throws SQLException {
+        String application = "tailrace-recover-" + slot;
+        try (Connection sql = connections.openWithoutTimeout(application)) {
+            Sql.run(sql, "SELECT pg_replication_slot_advance(?, ?::pg_lsn)", slot, Lsn.format(startLsn));
+            if (sql.getMetaData().getDatabaseMajorVersion() >= 17) {
+                try (Connection replication = connections.openReplication(application)) {
+                    Sql.run(
+                            replication,
+                            "ALTER_REPLICATION_SLOT %s (FAILOVER true)".formatted(TableNames.quoted(slot)));
+                }
+            }
+        }
+    }
+
+    /** Ends the snapshot export. A temporary slot is dropped. A session that imported the snapshot keeps it. */
     @Override
     public void close() throws SQLException {
         connection.close();

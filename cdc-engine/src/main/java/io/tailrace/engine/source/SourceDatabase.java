@@ -1,5 +1,6 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.SourceState.Owner;
 import io.tailrace.engine.source.SourceState.Slot;
@@ -32,6 +33,9 @@ public final class SourceDatabase {
     private static final String UNDEFINED_COLUMN = "42703";
 
     private static final String ID_IN_THE_FUTURE = "22023";
+
+    /** The limit of {@code emit} while none is stored. */
+    private static final int DEFAULT_EMIT_BYTES = 960 << 10;
 
     private static final Duration TERMINATE_TIMEOUT = Duration.ofSeconds(3);
 
@@ -130,9 +134,48 @@ public final class SourceDatabase {
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
     }
 
-    /** Tells {@code emit} the size of the largest record that the raw topics accept. */
+    /**
+     * Tells {@code emit} the size of the largest record that the raw topics accept.
+     *
+     * @throws StartRefused if the limit is lowered below the size of an event in the slot
+     */
     public void storeRecordLimit(int bytes) throws SQLException {
+        String table = preflight.tables().qualified(TableNames.SOURCE);
+        // to_jsonb: the schema of release 0.1.0 lacks the column.
+        String isLowered =
+                "SELECT EXISTS (SELECT FROM %s s WHERE to_jsonb(s) -> 'max_record_bytes' IS NOT NULL".formatted(table)
+                        + " AND coalesce((to_jsonb(s) ->> 'max_record_bytes')::int, ?) > ?)";
+        try (Connection connection = connections.openSql(applicationName)) {
+            if (Sql.isTrue(connection, isLowered, DEFAULT_EMIT_BYTES, bytes)) {
+                lowerRecordLimit(connection, table, bytes);
+                return;
+            }
+        }
         updateIfMigrated("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
+    }
+
+    /** {@code emit} reads the table for each large event, so the lock waits for such transactions and holds back new ones. */
+    private void lowerRecordLimit(Connection connection, String table, int bytes) throws SQLException {
+        LOG.info(
+                "The record size limit was lowered; locking {} to check the size of unread events: slot={}",
+                table,
+                preflight.slotName());
+        connection.setNetworkTimeout(Runnable::run, 0);
+        connection.setAutoCommit(false);
+        Sql.run(connection, "SET LOCAL synchronous_commit = local; SET LOCAL lock_timeout = '2s'; LOCK TABLE " + table);
+        writeHeartbeat(); // Flushes asynchronous commits, so that they are decoded.
+        long larger = new SlotBacklog(preflight.slotName(), preflight.publicationName())
+                .countEventsLargerThan(connection, bytes);
+        String update = "UPDATE %s SET max_record_bytes = %s".formatted(table, bytes);
+        if (larger > 0) {
+            throw new StartRefused(
+                    ("The record size limit was lowered to %s bytes, and up to %s unread events of emit would lose their payload."
+                                    + "\n  To keep them, restore topics.max-message-bytes, the raw topics' max.message.bytes and compression.type until the engine has caught up."
+                                    + "\n  To give them up: %s")
+                            .formatted(bytes, larger, update));
+        }
+        Sql.run(connection, update);
+        connection.commit();
     }
 
     /**

@@ -202,6 +202,18 @@ public final class TableTopicComparison implements AutoCloseable {
                 row -> new CommandCounts(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4)));
     }
 
+    /** Counts the missing events whose id has a record that was attributed to another row. */
+    public long countMissingWithPublishedId() throws SQLException {
+        return Sql.one(
+                connection,
+                "SELECT count(*) FROM tailrace_lacking_event WHERE reached AND id IN (SELECT id FROM tailrace_record WHERE kind = 'EVENT')",
+                row -> row.getLong(1));
+    }
+
+    Connection connection() {
+        return connection;
+    }
+
     /** The rows to publish; usable until this comparison is closed. */
     public MissingRows missing() {
         return new MissingRows(connection, tables);

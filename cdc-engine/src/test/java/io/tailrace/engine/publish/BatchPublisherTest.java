@@ -61,7 +61,7 @@ class BatchPublisherTest {
 
             assertThat(fixture.transactions).containsExactly(3 * LARGE_BATCH);
             assertThat(stack.reader().read(fixture.topic)).hasSize(3 * LARGE_BATCH);
-            assertThat(fixture.positions.readLast())
+            assertThat(fixture.positions.readLast(new EngineTopics.TopicIds("", "", "")))
                     .contains(fixture.cursor.position().withDefaultTimes(0));
         }
     }
@@ -107,7 +107,8 @@ class BatchPublisherTest {
             fixture.close();
             assertThat(fixture.transactions).isEmpty();
             assertThat(stack.reader().read(fixture.topic)).isEmpty();
-            assertThat(fixture.positions.readLast()).isEmpty();
+            assertThat(fixture.positions.readLast(new EngineTopics.TopicIds("", "", "")))
+                    .isEmpty();
         }
     }
 
@@ -153,7 +154,7 @@ class BatchPublisherTest {
             this.topic = stack.createTopic("raw", 1);
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
             this.positions = new PositionTopic(
-                    kafka, stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact")), "slot");
+                    kafka, stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact")), "slot", 1);
             this.producer = new RawProducer(kafka, stack.namespace() + ".publisher", 1 << 20, 1, positions);
             producer.initTransactions();
             this.publisher = new BatchPublisher(
