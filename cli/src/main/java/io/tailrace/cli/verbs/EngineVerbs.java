@@ -67,7 +67,7 @@ public final class EngineVerbs extends Verb.Group {
                 "  tailrace engine recover --from-table              publish them",
                 "  tailrace engine recover --accept-gap --note 'test data, INC-4711'",
                 "",
-                "--from-table creates a new slot and compares the raw topics by id with the tables as of the slot's creation.",
+                "--from-table advances or recreates the slot and compares the raw topics by id with the tables at that point.",
                 "It publishes the missing rows: events in insert order, then pending commands by created_at and id.",
                 "The slot captures all later commits. Both modes are recorded in the operations topic."
             })
