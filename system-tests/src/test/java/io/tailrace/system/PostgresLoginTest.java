@@ -16,6 +16,7 @@ import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
+import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
@@ -77,6 +78,21 @@ class PostgresLoginTest {
     @AfterAll
     static void stop() {
         server.close();
+    }
+
+    @Test
+    void commandLineReportsRefusedLoginInsteadOfOutage() throws Exception {
+        String file = write("no-password.yml", """
+                namespace: shop
+                source: {host: 127.0.0.1, port: %s, database: shop, user: app}
+                kafka: {bootstrap-servers: "%s"}
+                """.formatted(server.port(), stack.bootstrapServers()));
+        try (ChildJvm cli = ChildPart.cli("commands", "list", "--config", file)) {
+            assertThat(cli.awaitExit(TIMEOUT)).isNotZero();
+            assertThat(cli.awaitLine("PostgreSQL at", TIMEOUT))
+                    .contains("no password", "source.password")
+                    .doesNotContain("Is it running?");
+        }
     }
 
     @Test
