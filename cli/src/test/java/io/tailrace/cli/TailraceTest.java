@@ -81,6 +81,7 @@ class TailraceTest {
                 "prove router --kills 0",
                 "prove router --guarantee sometimes",
                 "prove commands --kills 0",
+                "prove commands --outage 1s",
                 "prove commands --guarantee sometimes",
                 "dlq list -o xml"
             })

@@ -34,6 +34,13 @@ public final class KillPointDeck<P extends Comparable<P>> {
         return remaining.remove(remaining.size() - 1);
     }
 
+    /** Draws the given point out of turn. It must not have been drawn since the last shuffle. */
+    public P draw(P point) {
+        putBack(draw());
+        remaining.remove(point);
+        return point;
+    }
+
     /** Requeues a missed point after the remaining ones, so that a point that is hard to hit does not delay the others. */
     public void putBack(P point) {
         remaining.add(0, point);

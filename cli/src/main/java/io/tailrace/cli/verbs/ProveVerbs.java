@@ -14,8 +14,10 @@ import io.tailrace.proof.load.WorkloadKind;
 import io.tailrace.proof.router.RouterProof;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -185,7 +187,7 @@ public final class ProveVerbs extends Verb.Group {
                 "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry "
                         + "record; between completing a dispatched row and replying; between the reply and the offset commit; and "
                         + "at random moments. One executor is also suspended beyond its lease, and the server terminates all "
-                        + "executor sessions.",
+                        + "executor sessions. The first kill hits a shared transaction.",
                 "killsByPoint counts the kills at each step, and early the effects before run_at. Lateness is only reported.",
                 "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with "
                         + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at"
@@ -206,6 +208,15 @@ public final class ProveVerbs extends Verb.Group {
         private int kills;
 
         @Option(
+                names = "--outage",
+                paramLabel = "<duration>",
+                converter = OutageConverter.class,
+                description =
+                        "Add an outage that keeps the broker and the database down for this long each (10s to 24h)."
+                                + " First only the broker is down, then both, then only the database.")
+        private Optional<Duration> outage = Optional.empty();
+
+        @Option(
                 names = "--guarantee",
                 paramLabel = "<which>",
                 defaultValue = "exactly-once",
@@ -221,8 +232,8 @@ public final class ProveVerbs extends Verb.Group {
         public Integer call() throws IOException, SQLException {
             KillSettings settings = UsageError.ifInvalid(
                     () -> new KillSettings(kills, seed(), guarantee, EngineProofSettings.DEFAULT_TIMEOUT));
-            return prove((directory, progress, cancelled) ->
-                    toResult(CommandsProof.run(settings, directory, progress, cancelled)));
+            return prove((directory, progress, cancelled) -> toResult(
+                    CommandsProof.run(settings, outage.orElse(Duration.ZERO), directory, progress, cancelled)));
         }
 
         private static PrintableResult toResult(ProofResult verdict) {
@@ -251,6 +262,20 @@ public final class ProveVerbs extends Verb.Group {
                     ("this proof needs Maven to fetch its servers. In a checkout, run: ./tailrace prove setups "
                                     + String.join(" ", setups))
                             .strip());
+        }
+    }
+
+    /** Parses the length of an outage. */
+    static final class OutageConverter implements ITypeConverter<Duration> {
+
+        @Override
+        public Duration convert(String text) {
+            Duration length = text.matches("[0-9]{1,6}[smh]") ? Duration.parse("PT" + text) : Duration.ZERO;
+            if (length.toSeconds() < 10 || length.compareTo(Duration.ofHours(24)) > 0) {
+                throw new TypeConversionException(
+                        "expected a duration from 10s to 24h, such as 5m, but was '%s'".formatted(text));
+            }
+            return length;
         }
     }
 

@@ -21,7 +21,9 @@ public final class ExecutorMain {
         Clock clock = Clock.systemUTC();
         CommandExecutor executor = new CommandExecutor(
                 settings.config(),
-                Handlers.of(new ScriptedHandler(settings, parent, clock)),
+                Handlers.of(
+                        new ScriptedHandler(settings, parent, clock, false),
+                        new ScriptedHandler(settings, parent, clock, true)),
                 new SimpleMeterRegistry(),
                 clock);
         executor.start();

@@ -28,6 +28,8 @@ public final class KillPointInterceptor
         BEFORE_CLAIM,
         /** The handler has written its effect, which is not committed yet. */
         IN_HANDLER,
+        /** At least two handlers have written their effects in one transaction, which is not committed yet. */
+        IN_SHARED_TRANSACTION,
         /** The row is stamped as waiting, and its retry record is not sent yet. */
         BEFORE_RETRY_RECORD,
         /** A row dispatched from a lane is complete, and the reply to the router is not sent yet. */

@@ -22,14 +22,17 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class ScriptedHandler implements CommandHandler {
 
-    /** The name of all commands. */
+    /** The name of the commands that run alone. */
     public static final String COMMAND = "prove";
+
+    /** The name of the commands that may share a transaction. */
+    public static final String SHARING_COMMAND = "prove-sharing";
 
     /** Creates the tables for effects, for notes on runs that use no attempt, and for {@link #REPAIR_SQL}. */
     public static final String CREATE_TABLES = """
             CREATE TABLE proof_effect (
                 n bigint GENERATED ALWAYS AS IDENTITY, command_id uuid NOT NULL, executor text NOT NULL,
-                at timestamptz NOT NULL DEFAULT clock_timestamp());
+                at timestamptz NOT NULL DEFAULT clock_timestamp(), xid xid8 NOT NULL DEFAULT pg_current_xact_id());
             CREATE TABLE proof_note (command_id uuid NOT NULL, what text NOT NULL);
             CREATE INDEX ON proof_note (command_id);
             CREATE TABLE proof_mended (at timestamptz NOT NULL DEFAULT clock_timestamp())""";
@@ -46,12 +49,16 @@ public final class ScriptedHandler implements CommandHandler {
     private static final Duration SLOW_THRESHOLD =
             ExecutorChildSettings.HANDLER_TIMEOUT.multipliedBy(3).dividedBy(4);
 
+    private static final ThreadLocal<String> LAST_TRANSACTION = ThreadLocal.withInitial(() -> "");
+
     private final ExecutorChildSettings settings;
     private final ParentChannel parent;
     private final Clock clock;
     private final String jdbcUrl;
+    private final boolean sharing;
 
-    ScriptedHandler(ExecutorChildSettings settings, ParentChannel parent, Clock clock) {
+    ScriptedHandler(ExecutorChildSettings settings, ParentChannel parent, Clock clock, boolean sharing) {
+        this.sharing = sharing;
         this.settings = settings;
         this.parent = parent;
         this.clock = clock;
@@ -60,7 +67,12 @@ public final class ScriptedHandler implements CommandHandler {
 
     @Override
     public Set<String> names() {
-        return Set.of(COMMAND);
+        return Set.of(sharing ? SHARING_COMMAND : COMMAND);
+    }
+
+    @Override
+    public boolean sharesTransaction() {
+        return sharing;
     }
 
     @Override
@@ -84,9 +96,22 @@ public final class ScriptedHandler implements CommandHandler {
         if (settings.separateConnection() && result instanceof Result.Success && !tryInsertEffectSeparately(command)) {
             result = connectionUnavailable();
         }
-        Wait.millis(ThreadLocalRandom.current().nextInt(MAX_WORK_MS));
-        parent.onStep(KillPointInterceptor.ExecutorStep.IN_HANDLER);
+        if (!sharing) {
+            Wait.millis(ThreadLocalRandom.current().nextInt(MAX_WORK_MS));
+            parent.onStep(KillPointInterceptor.ExecutorStep.IN_HANDLER);
+        } else if (continuesTransaction(command.connection())) {
+            parent.onStep(KillPointInterceptor.ExecutorStep.IN_SHARED_TRANSACTION);
+        }
         return result;
+    }
+
+    /** Whether this thread's previous command ran in the same transaction. */
+    private static boolean continuesTransaction(Connection connection) throws SQLException {
+        String previous = LAST_TRANSACTION.get();
+        String current = SqlRunner.list(connection, "SELECT pg_current_xact_id()", row -> row.getString(1))
+                .get(0);
+        LAST_TRANSACTION.set(current);
+        return current.equals(previous);
     }
 
     private Result result(CommandContext command, HandlerScript script) throws SQLException {

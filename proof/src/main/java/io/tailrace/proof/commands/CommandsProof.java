@@ -26,6 +26,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,24 +66,38 @@ public final class CommandsProof {
         this.engine = testbed.startEngine();
     }
 
-    /** @throws ProofAbortedException if a wait times out or the run is cancelled */
+    /**
+     * Runs the test.
+     *
+     * @param longOutage how long each server is down in an additional outage; zero for none
+     * @throws ProofAbortedException if a wait times out or the run is cancelled
+     */
     public static ProofResult run(
-            KillSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
+            KillSettings settings,
+            Duration longOutage,
+            Path directory,
+            Consumer<String> progress,
+            BooleanSupplier cancelled)
             throws IOException, SQLException {
         try (Testbed testbed = new Testbed(directory, settings.timeout(), progress, cancelled)) {
             TailraceConfig config =
                     ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"));
             try (OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                     WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
-                return new CommandsProof(settings, testbed, writers, router).run();
+                return new CommandsProof(settings, testbed, writers, router).run(longOutage);
             }
         }
     }
 
-    private ProofResult run() throws SQLException {
+    private ProofResult run(Duration longOutage) throws IOException, SQLException {
         router.start();
         ExecutorFaults faults = new ExecutorFaults(testbed, writers, settings);
         testbed.log("Started an engine, a router and two executors");
+        LongOutage outage = new LongOutage(testbed, writers, longOutage, () -> {
+            testbed.requireNotCancelled(kills.total(), settings.kills());
+            faults.requireAlive();
+            requireNoFailure();
+        });
         AtomicLong rolledBack = CommandsWorkload.start(writers);
         for (int i = 1; i <= settings.kills(); i++) {
             ExecutorFaults.Point point = faults.injectNext();
@@ -91,6 +106,12 @@ public final class CommandsProof {
             countSplits();
             if (i == (settings.kills() + 1) / 2) {
                 injectOutages();
+                if (!longOutage.isZero()) {
+                    awaitDone();
+                    outage.inject();
+                    awaitDone();
+                    testbed.log("Continuing after the long outage");
+                }
                 // The next kills hit the replayed commands on their way.
                 replays.replayAll(Topics.COMMANDS);
             }
@@ -120,7 +141,23 @@ public final class CommandsProof {
                 verdict,
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
+        addSharedCoverage(verdict, faults);
+        if (!longOutage.isZero()) {
+            outage.addCoverage(verdict);
+        }
         return verdict;
+    }
+
+    private void addSharedCoverage(ProofResult verdict, ExecutorFaults faults) throws SQLException {
+        verdict.put("killsInSharedTransactions", faults.faultsInSharedTransactions());
+        if (settings.isControl()) {
+            return; // Each of its effects has its own transaction.
+        }
+        List<Long> sizes = testbed.sql.list(
+                "SELECT count(*) FROM proof_effect GROUP BY xid HAVING count(*) > 1", row -> row.getLong(1));
+        verdict.expectNonZero(
+                "sharedTransactions", sizes.size(), "No shared transaction committed, so sharing is untested.");
+        verdict.put("effectsInSharedTransactions", sizes.stream().reduce(0L, Long::sum));
     }
 
     /** Crashes the broker, then the database. Neither outage may cost a command an attempt. */
@@ -145,11 +182,16 @@ public final class CommandsProof {
 
     /** Restarts the engine if it halted itself. Any other end of the engine or the router ends the run. */
     private void supervise() {
-        if (!engine.isAlive()) {
-            if (!engine.hasHalted()) {
-                throw engine.failure("ended with exit code " + engine.awaitExit(Duration.ZERO));
-            }
+        requireNoFailure();
+        if (engine.hasHalted()) {
+            testbed.log("Restarting the engine, which halted itself");
             engine = testbed.startEngine();
+        }
+    }
+
+    private void requireNoFailure() {
+        if (!engine.isAlive() && !engine.hasHalted()) {
+            throw engine.failure("ended with exit code " + engine.awaitExit(Duration.ZERO));
         }
         Health health = router.health();
         if (health.state() == Health.State.FAILED) {
@@ -176,14 +218,19 @@ public final class CommandsProof {
         }
     }
 
-    /** A timeout does not end the run: pending commands are later counted as missing. */
+    /** Waits for as long as the backlog shrinks. A timeout does not end the run: pending commands are later counted as missing. */
     private void awaitDone() throws SQLException {
-        boolean done = Wait.until(testbed.timeout, 100, () -> {
-            supervise();
-            return testbed.pendingCommands() == 0;
-        });
+        boolean done;
+        long before;
+        do {
+            before = testbed.pendingCommands();
+            done = Wait.until(testbed.timeout, 100, () -> {
+                supervise();
+                return testbed.pendingCommands() == 0;
+            });
+        } while (!done && testbed.pendingCommands() < before);
         if (!done) {
-            testbed.print("Commands did not finish within %d s; %d are still pending"
+            testbed.print("The backlog did not shrink for %d s; %d commands are still pending"
                     .formatted(testbed.timeout.toSeconds(), testbed.pendingCommands()));
         }
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Inserts random commands during the executor's crash test. Most are due immediately and succeed. Some are due later,
- * fail at first, snooze or become dead letters; some are rolled back or cancelled.
+ * fail at first, snooze or become dead letters; some are rolled back or cancelled. Some may share a transaction.
  */
 final class CommandsWorkload implements WriterPool.Writer {
 
@@ -68,6 +68,10 @@ final class CommandsWorkload implements WriterPool.Writer {
 
     private void writeTransaction(Connection connection) throws SQLException {
         int rows = 1 + random.nextInt(MAX_ROWS);
+        // Consecutive commands of one key share a transaction even without a backlog. Half of these keys get other rows
+        // too.
+        boolean burst = rows > 2 && random.nextInt(3) == 0;
+        String burstKey = IN_COMMIT_ORDER + number + "/" + random.nextInt(2 * KEYS_PER_WRITER);
         for (int i = 0; i < rows; i++) {
             if (random.nextInt(12) == 0) {
                 Savepoint savepoint = connection.setSavepoint();
@@ -75,7 +79,13 @@ final class CommandsWorkload implements WriterPool.Writer {
                 connection.rollback(savepoint);
                 rolledBack.incrementAndGet();
             }
-            insertRow(connection);
+            if (burst) {
+                // Failures are rare, because an executor stops sharing after many rollbacks.
+                HandlerScript script = random.nextInt(40) == 0 ? HandlerScript.failing(1) : HandlerScript.WELL;
+                inserts.insertCommand(connection, true, burstKey, 0, script);
+            } else {
+                insertRow(connection);
+            }
         }
         writers.consumeAllowance(rows);
         if (random.nextInt(10) == 0) {
@@ -98,7 +108,8 @@ final class CommandsWorkload implements WriterPool.Writer {
                     connection, null, 0, random.nextInt(6) == 0 ? HandlerScript.failing(1) : HandlerScript.WELL);
         } else if (choice < 148) {
             long delay = random.nextInt(MAX_DELAY_MS);
-            inserts.insertCommand(connection, random.nextInt(4) > 0 ? key : null, delay, HandlerScript.WELL);
+            inserts.insertCommand(
+                    connection, random.nextBoolean(), random.nextInt(4) > 0 ? key : null, delay, HandlerScript.WELL);
         } else if (choice < 172) {
             inserts.insertCommand(
                     connection, HOT_KEY, 0, random.nextInt(40) == 0 ? HandlerScript.failing(1) : HandlerScript.WELL);
@@ -123,6 +134,6 @@ final class CommandsWorkload implements WriterPool.Writer {
                     toCancel.remove(random.nextInt(toCancel.size())));
         }
         long delay = random.nextBoolean() ? RowInserter.FAR_AHEAD_MS : random.nextInt(2_000);
-        toCancel.add(inserts.insertCommand(connection, key, delay, HandlerScript.WELL));
+        toCancel.add(inserts.insertCommand(connection, random.nextBoolean(), key, delay, HandlerScript.WELL));
     }
 }

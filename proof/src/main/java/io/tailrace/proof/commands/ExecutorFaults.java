@@ -44,8 +44,13 @@ final class ExecutorFaults {
     private static final int ROWS_PER_FAULT = 250;
     private static final int TRICKLE_ROWS = 40;
 
-    /** No rows are added to a backlog of this size, so that a busy machine finishes. */
-    private static final int MAX_BACKLOG = 400;
+    /** Behind a backlog of this size rows trickle slowly. They must not stop, or a kill point may never be reached. */
+    private static final int BUSY_BACKLOG = 400;
+
+    private static final int BUSY_TRICKLE_ROWS = 2;
+
+    /** A fault adds no rows to a backlog of this size, so that a busy machine finishes. */
+    private static final int MAX_BACKLOG = 1_500;
 
     private final Testbed testbed;
     private final WriterPool writers;
@@ -55,6 +60,8 @@ final class ExecutorFaults {
     private final List<ProofProcess> executors = new ArrayList<>();
     /** Command ids, once for each run that may have exceeded the handler timeout. */
     private final List<String> timedOut = new ArrayList<>();
+
+    private int faultsInSharedTransactions;
 
     /** Starts both executors and waits until they run. */
     ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) {
@@ -69,8 +76,12 @@ final class ExecutorFaults {
 
     /** Injects the next fault and waits until both executors run again. */
     Point injectNext() throws SQLException {
+        requireAlive();
+        if (!control && faultsInSharedTransactions == 0) {
+            return killInSharedTransaction();
+        }
         Point point = deck.draw();
-        writers.allow(ROWS_PER_FAULT);
+        writers.allow(writers.allowance() + testbed.pendingCommands() < MAX_BACKLOG ? ROWS_PER_FAULT : 0);
         int victim = random.nextInt(2);
         switch (point) {
             case STOPPED -> pauseInHandler(executors.get(victim));
@@ -100,6 +111,37 @@ final class ExecutorFaults {
         return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
     }
 
+    int faultsInSharedTransactions() {
+        return faultsInSharedTransactions;
+    }
+
+    /** Ends the run if an executor has ended without being killed. */
+    void requireAlive() {
+        for (ProofProcess executor : executors) {
+            if (!executor.isAlive()) {
+                throw executor.failure("ended with exit code " + executor.awaitExit(Duration.ZERO));
+            }
+        }
+    }
+
+    /** Must be the first fault: after a crash, a partition shares no transaction for its next 2,000 rows. */
+    private Point killInSharedTransaction() throws SQLException {
+        writers.allow(ROWS_PER_FAULT);
+        String sharers = "SELECT executor FROM proof_effect GROUP BY executor, xid HAVING count(*) > 1";
+        testbed.requireInTime(
+                Wait.until(testbed.timeout, 200, () -> {
+                    trickle();
+                    return !testbed.sql.texts(sharers).isEmpty();
+                }),
+                "no shared transaction committed");
+        int victim = NAMES.indexOf(testbed.sql.texts(sharers).get(0));
+        block(executors.get(victim), KillPointInterceptor.ExecutorStep.IN_SHARED_TRANSACTION);
+        restart(victim);
+        faultsInSharedTransactions++;
+        requireRunning();
+        return deck.draw(Point.IN_HANDLER);
+    }
+
     /** The handler wakes up after its transaction has ended and the other executor has run its command. */
     private void pauseInHandler(ProofProcess victim) throws SQLException {
         block(victim, KillPointInterceptor.ExecutorStep.IN_HANDLER);
@@ -119,10 +161,14 @@ final class ExecutorFaults {
     }
 
     private void block(ProofProcess victim, KillPointInterceptor.ExecutorStep step) throws SQLException {
-        victim.blockAt(step, 1 + random.nextInt(3), Duration.ofMillis(200), () -> {
-            boolean idle = writers.allowance() <= 0 && testbed.pendingCommands() < MAX_BACKLOG;
-            writers.allow(idle ? TRICKLE_ROWS : 0);
-        });
+        victim.blockAt(step, 1 + random.nextInt(3), Duration.ofMillis(200), this::trickle);
+    }
+
+    private void trickle() throws SQLException {
+        writers.requireHealthy();
+        if (writers.allowance() <= 0) {
+            writers.allow(testbed.pendingCommands() < BUSY_BACKLOG ? TRICKLE_ROWS : BUSY_TRICKLE_ROWS);
+        }
     }
 
     private void restart(int victim) {

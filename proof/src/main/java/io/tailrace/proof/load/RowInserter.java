@@ -16,7 +16,7 @@ public final class RowInserter {
     public static final int PROOF_WRITER = 100;
 
     /** The delay of commands that never become due during a proof. */
-    public static final long FAR_AHEAD_MS = TimeUnit.HOURS.toMillis(6);
+    public static final long FAR_AHEAD_MS = TimeUnit.DAYS.toMillis(7);
 
     /** The FROM clause of all other commands that are still pending. */
     public static final String PENDING_COMMANDS =
@@ -44,10 +44,18 @@ public final class RowInserter {
 
     public String insertCommand(Connection connection, @Nullable String key, long delayMs, HandlerScript script)
             throws SQLException {
+        return insertCommand(connection, false, key, delayMs, script);
+    }
+
+    /** @param sharing whether the command may share a transaction */
+    public String insertCommand(
+            Connection connection, boolean sharing, @Nullable String key, long delayMs, HandlerScript script)
+            throws SQLException {
+        String name = sharing ? ScriptedHandler.SHARING_COMMAND : ScriptedHandler.COMMAND;
         UUID id = new RowId(RowId.Table.COMMAND, writer, commands++).uuid();
         String sql = "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload, run_at)"
                 + " VALUES (?, ?, ?, ?::json, now() + ? * interval '1 ms')";
-        SqlRunner.execute(connection, sql, id, ScriptedHandler.COMMAND, key, script.toJson(), delayMs);
+        SqlRunner.execute(connection, sql, id, name, key, script.toJson(), delayMs);
         return id.toString();
     }
 }

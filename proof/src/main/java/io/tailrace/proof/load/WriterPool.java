@@ -17,6 +17,7 @@ import java.util.function.BiFunction;
 public final class WriterPool implements AutoCloseable {
 
     private static final int RECONNECT_MS = 50;
+    private static final int MAX_RECONNECT_MS = 3_000;
 
     private final BackgroundThreads threads = new BackgroundThreads();
     private final AtomicLong allowance = new AtomicLong();
@@ -49,8 +50,10 @@ public final class WriterPool implements AutoCloseable {
     }
 
     private void run(Writer writer) throws SQLException, IOException {
+        int reconnectMs = RECONNECT_MS;
         while (threads.isRunning()) {
             try (Connection connection = sql.connect()) {
+                reconnectMs = RECONNECT_MS;
                 writer.recover(connection);
                 while (threads.isRunning()) {
                     connection.setAutoCommit(false);
@@ -62,7 +65,8 @@ public final class WriterPool implements AutoCloseable {
                     throw e;
                 }
                 writer.connectionLost(e);
-                Wait.millis(RECONNECT_MS);
+                Wait.millis(reconnectMs);
+                reconnectMs = Math.min(MAX_RECONNECT_MS, reconnectMs * 21 / 20);
             }
         }
         try (Connection connection = sql.connect()) {

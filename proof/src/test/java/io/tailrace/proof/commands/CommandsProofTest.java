@@ -7,6 +7,7 @@ import io.tailrace.proof.EngineProofSettings;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,7 @@ class CommandsProofTest {
     void commandsTakeEffectOnceInOrderAndNotEarly() throws Exception {
         ProofResult verdict = run(Integer.getInteger("tailrace.kills", 8), Guarantee.EXACTLY_ONCE);
         assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
+        assertThat((Integer) verdict.json().get("killsInSharedTransactions")).isPositive();
     }
 
     /** An effect written over a separate connection is repeated after the executor crashes. */
@@ -40,7 +42,7 @@ class CommandsProofTest {
     private ProofResult run(int kills, Guarantee guarantee) throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
         KillSettings settings = new KillSettings(kills, seed, guarantee, EngineProofSettings.DEFAULT_TIMEOUT);
-        ProofResult verdict = CommandsProof.run(settings, directory, System.out::println, () -> false);
+        ProofResult verdict = CommandsProof.run(settings, Duration.ZERO, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
     }
