@@ -1,18 +1,21 @@
 package io.tailrace.cli.output;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tailrace.contract.SafeText;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -81,6 +84,23 @@ public final class ResultPrinter {
         }
     }
 
+    /** Prints a long list. Each row is built when it is needed, to save memory. */
+    public <T> void printList(List<T> items, Function<T, OutputRow> toRow, String emptyMessage) {
+        printList(
+                new AbstractList<>() {
+                    @Override
+                    public OutputRow get(int index) {
+                        return toRow.apply(items.get(index));
+                    }
+
+                    @Override
+                    public int size() {
+                        return items.size();
+                    }
+                },
+                emptyMessage);
+    }
+
     /** Prints a single row as a JSON object, or with one line per column. */
     public void printRow(OutputRow row) {
         if (isJson()) {
@@ -94,8 +114,9 @@ public final class ResultPrinter {
 
     public void printJson(Object value) {
         try {
-            out().println(JSON.writeValueAsString(value));
-        } catch (JsonProcessingException e) {
+            JSON.without(JsonGenerator.Feature.AUTO_CLOSE_TARGET).writeValue(out(), value);
+            out().println();
+        } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot print the result, which is not a tree of maps, lists and values: " + value.getClass(), e);
         }

@@ -36,7 +36,7 @@ final class DeadLetterFilterOptions {
     @Option(
             names = "--name",
             paramLabel = "<name>",
-            description = "Only this event or command name, or a prefix such as sales.*")
+            description = "Only this event or command name, or a pattern such as send-*")
     private @Nullable String name;
 
     @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")

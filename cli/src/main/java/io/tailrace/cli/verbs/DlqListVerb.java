@@ -13,9 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterAdmin.Page;
 import io.tailrace.operations.deadletter.StoppedKey;
 import io.tailrace.operations.deadletter.StoppedKeys;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -58,23 +56,27 @@ final class DlqListVerb extends Verb.WithOutput {
         List<String> channels = selection.channels(loadedConfig);
         var selected = requested.withSources(config.sourceFilter(loadedConfig));
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
-        Map<DeadLetter, Optional<StoppedKey>> listed = new LinkedHashMap<>();
+        record Listed(DeadLetter letter, Optional<StoppedKey> stoppedKey) {}
+        List<Listed> listed = new ArrayList<>();
         List<String> nextPages = new ArrayList<>();
         for (String channel : channels) {
             Page page = UsageError.ifInvalid(() -> deadLetters.page(
                     channel, selected.withLimit(Integer.MAX_VALUE), Optional.ofNullable(after), selected.limit()));
             List<DeadLetter> letters = page.letters();
             StoppedKeys stoppedKeys = deadLetters.findStoppedKeys(letters);
-            letters.forEach(letter -> listed.put(letter, stoppedKeys.get(letter)));
+            letters.forEach(letter -> listed.add(new Listed(letter, stoppedKeys.get(letter))));
             warnIfIncomplete(output, stoppedKeys);
             page.next().ifPresent(next -> nextPages.add("--channel %s --after %s".formatted(channel, next)));
         }
         boolean withLetterIds = output.isJson()
-                || listed.keySet().stream().anyMatch(letter -> !letter.key().equals(letter.rowId()));
+                || listed.stream()
+                        .map(Listed::letter)
+                        .anyMatch(letter -> !letter.key().equals(letter.rowId()));
 
-        List<OutputRow> rows = new ArrayList<>();
-        listed.forEach((letter, stoppedKey) -> rows.add(row(letter, stoppedKey, output.isJson(), withLetterIds)));
-        output.printList(rows, "no dead letters");
+        output.printList(
+                listed,
+                each -> row(each.letter(), each.stoppedKey(), output.isJson(), withLetterIds),
+                "no dead letters");
         nextPages.forEach(next -> output.err().println("there are more: " + next));
         return ExitCodes.OK;
     }

@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
         description = "List, show, replay, skip and discard dead letters.",
         subcommands = {
             DlqListVerb.class,
+            DlqGroupsVerb.class,
             DlqShowVerb.class,
             DlqVerbs.ReplayVerb.class,
             DlqVerbs.SkipVerb.class,
@@ -215,21 +216,21 @@ public final class DlqVerbs extends Verb.Group {
         /** Runs the action on each channel. If it throws, the outcomes of earlier channels are still listed. */
         final int applyToChannels(
                 List<String> channels, String emptyMessage, Function<String, Replay.ActionReport> action) {
-            List<OutputRow> rows = new ArrayList<>();
+            List<Replay.LetterResult> rows = new ArrayList<>();
             int exitCode = ExitCodes.OK;
             try {
                 for (String channel : channels) {
                     Replay.ActionReport report = action.apply(channel);
-                    report.rows().forEach(row -> rows.add(row(row)));
+                    rows.addAll(report.rows());
                     exitCode = Math.max(exitCode, printSummary(channel, report));
                 }
             } catch (RuntimeException e) {
                 if (!rows.isEmpty()) {
-                    output.printList(rows, "");
+                    output.printList(rows, DeadLetterChangeVerb::row, "");
                 }
                 throw e;
             }
-            output.printList(rows, emptyMessage);
+            output.printList(rows, DeadLetterChangeVerb::row, emptyMessage);
             return exitCode;
         }
 

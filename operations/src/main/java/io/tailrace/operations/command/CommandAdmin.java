@@ -295,14 +295,12 @@ public final class CommandAdmin {
         return name.map(CommandAdmin::likePattern).orElse("%");
     }
 
-    /** Converts an exact name, or a prefix followed by {@code .*}, to a LIKE pattern. */
+    /** Converts a name, in which {@code *} matches any text, to a LIKE pattern. */
     public static String likePattern(String name) {
-        boolean isPrefix = name.endsWith(".*");
-        String literal = (isPrefix ? name.substring(0, name.length() - 1) : name)
-                .replace("\\", "\\\\")
+        return name.replace("\\", "\\\\")
                 .replace("_", "\\_")
-                .replace("%", "\\%");
-        return isPrefix ? literal + "%" : literal;
+                .replace("%", "\\%")
+                .replace('*', '%');
     }
 
     /** Returns SQL that formats a timestamp column in UTC, truncated to milliseconds. */

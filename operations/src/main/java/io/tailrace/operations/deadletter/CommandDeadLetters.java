@@ -60,10 +60,10 @@ final class CommandDeadLetters {
      */
     static ActionReport bySource(
             TailraceConfig config,
+            DeadLetterReader topic,
             OperatorRequest request,
             List<DeadLetter> letters,
             BiFunction<CommandDeadLetters, List<DeadLetter>, ActionReport> action) {
-        DeadLetterReader topic = new DeadLetterReader(config, Topics.COMMANDS);
         Map<String, CommandDeadLetters> sources = new HashMap<>();
         config.eachSource()
                 .forEach(sourceConfig -> sources.put(

@@ -10,7 +10,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.OperatorDatabase;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -48,12 +47,6 @@ public record DeadLetter(
         OMITTED
     }
 
-    /** Orders the rows of a key by commit (commands: by due time), and other rows by when their dead letter was written. */
-    static final Comparator<DeadLetter> REPLAY_ORDER = Comparator.comparing(DeadLetter::source)
-            .thenComparing(DeadLetter::placeOrFirst)
-            .thenComparing(DeadLetter::writtenAtMs)
-            .thenComparing(DeadLetter::key);
-
     /**
      * Returns a stable id that is unique even if several rows share a row id. It consists of the row id and a digest
      * (see {@link DeadLetterIds}), and is accepted wherever a row id is.
@@ -64,11 +57,6 @@ public record DeadLetter(
 
     DeadLetter withKey(String other) {
         return new DeadLetter(channel, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
-    }
-
-    /** Returns a copy without the payload and stack trace, to save memory. */
-    DeadLetter withoutPayload() {
-        return with(headers.without(HeaderName.ERROR_STACK), Bytes.of(new byte[0]));
     }
 
     DeadLetter with(Headers otherHeaders, Bytes otherValue) {
@@ -199,10 +187,6 @@ public record DeadLetter(
     public Optional<Place> place() {
         Optional<Place> place = headers.place(HeaderName.PLACE);
         return channel.equals(Topics.COMMANDS) || place.isPresent() ? place : headers.place(HeaderName.SEQ);
-    }
-
-    private Place placeOrFirst() {
-        return place().orElse(new Place(0, 0));
     }
 
     private String text(HeaderName name) {

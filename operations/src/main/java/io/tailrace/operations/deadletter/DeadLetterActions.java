@@ -37,11 +37,11 @@ final class DeadLetterActions {
     private final DeadLetterRows rows;
     private final DeadLetterActionRecords records;
 
-    DeadLetterActions(TailraceConfig config, String channel, OperatorRequest request) {
+    DeadLetterActions(TailraceConfig config, DeadLetterReader topic, OperatorRequest request) {
         this.config = config;
-        this.channel = channel;
+        this.channel = topic.channel();
         this.request = request;
-        this.topic = new DeadLetterReader(config, channel);
+        this.topic = topic;
         this.rows = new DeadLetterRows(config, channel);
         this.records = new DeadLetterActionRecords(config, request);
     }
@@ -79,7 +79,8 @@ final class DeadLetterActions {
 
     /** {@code skip_command} checks each command again and notifies the router. */
     private ActionReport skipCommands(List<LetterResult> evaluated) {
-        ActionReport done = CommandDeadLetters.bySource(config, request, accepted(evaluated), CommandDeadLetters::skip);
+        ActionReport done =
+                CommandDeadLetters.bySource(config, topic, request, accepted(evaluated), CommandDeadLetters::skip);
         Map<String, LetterResult> skipped = new HashMap<>();
         evaluated.forEach(row -> skipped.put(row.letter().key(), row.withOutcome(Outcome.SKIPPED)));
         List<LetterResult> all = new ArrayList<>(evaluated);
@@ -98,7 +99,7 @@ final class DeadLetterActions {
         filter.requireUnambiguous(letters);
         if (channel.equals(Topics.COMMANDS)) {
             return CommandDeadLetters.bySource(
-                    config, request, letters, (source, sourceLetters) -> source.discard(sourceLetters, true));
+                    config, topic, request, letters, (source, sourceLetters) -> source.discard(sourceLetters, true));
         }
         if (request.dryRun() || letters.isEmpty()) {
             return ActionReport.complete(request, evaluate(letters, DeadLetterActions::planDiscard));
@@ -123,7 +124,7 @@ final class DeadLetterActions {
         List<DeadLetter> letters = findExpired(filter, before);
         if (channel.equals(Topics.COMMANDS)) {
             return CommandDeadLetters.bySource(
-                    config, request, letters, (source, sourceLetters) -> source.discard(sourceLetters, false));
+                    config, topic, request, letters, (source, sourceLetters) -> source.discard(sourceLetters, false));
         }
         if (request.dryRun() || letters.isEmpty()) {
             return ActionReport.complete(request, planClear(letters, "expired"));

@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
@@ -7,25 +8,50 @@ import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /**
  * Lists, replays, skips, discards and expires the dead letters of a namespace. A channel is {@code events}, {@code
  * commands} or a subscription name.
  *
+ * <p>The first call for a channel reads its topic into an index without payloads, and later calls read only new
+ * records. A channel whose index does not fit the heap is read in full at each call. Retention ({@link #rowIds}, {@link
+ * #expire}) builds no index, because it shares its heap with handlers.
+ *
  * <p>Opens its clients for each call. Thread-safe.
  */
 public final class DeadLetterAdmin {
 
+    /** The share of the heap for all indexes. A dead letter takes about 1.5 kB. */
+    private static final double INDEX_HEAP_SHARE = 0.4;
+
     private final TailraceConfig config;
+    private final AtomicLong freeIndexBytes;
+    private final Map<String, DeadLetterReader> readers = new ConcurrentHashMap<>();
 
     public DeadLetterAdmin(TailraceConfig config) {
+        this(config, (long) (Runtime.getRuntime().maxMemory() * INDEX_HEAP_SHARE));
+    }
+
+    DeadLetterAdmin(TailraceConfig config, long maxIndexBytes) {
         this.config = config;
+        this.freeIndexBytes = new AtomicLong(maxIndexBytes);
+    }
+
+    private DeadLetterReader reader(String channel) {
+        return readers.computeIfAbsent(
+                channel,
+                any -> new DeadLetterReader(
+                        config, channel, Optional.of(new DeadLetterIndex(config, channel, freeIndexBytes))));
     }
 
     /**
@@ -34,7 +60,41 @@ public final class DeadLetterAdmin {
      * @throws org.apache.kafka.common.errors.UnknownTopicOrPartitionException if the channel has no dead letter topic
      */
     public List<DeadLetter> list(String channel, DeadLetterFilter filter) {
-        return new DeadLetterReader(config, channel).list(filter);
+        List<DeadLetter> summaries = listWithoutPayloads(channel, filter);
+        try (RecordFetcher fetcher =
+                new RecordFetcher(config.kafka(), config.topicNames().deadLetters(channel))) {
+            Map<String, DeadLetter> complete = reader(channel).fetch(fetcher, summaries);
+            return summaries.stream()
+                    .flatMap(summary -> Stream.ofNullable(complete.get(summary.letterId()))
+                            .map(letter -> letter.withKey(summary.key())))
+                    .toList();
+        }
+    }
+
+    /** Like {@link #list}, but without payloads and stack traces. */
+    public List<DeadLetter> listWithoutPayloads(String channel, DeadLetterFilter filter) {
+        return reader(channel).listWithoutPayloads(filter);
+    }
+
+    /** The dead letters that share a name, reason and error class, represented by the latest. */
+    public record Group(DeadLetter latest, int count) {
+
+        private Group plus(Group other) {
+            return new Group(
+                    latest.writtenAtMs() > other.latest.writtenAtMs() ? latest : other.latest, count + other.count);
+        }
+    }
+
+    /** Groups the selected dead letters, largest group first. */
+    public List<Group> groups(String channel, DeadLetterFilter filter) {
+        Map<List<String>, Group> groups = new LinkedHashMap<>();
+        for (DeadLetter letter : listWithoutPayloads(channel, filter)) {
+            groups.merge(
+                    List.of(letter.name(), letter.reason(), letter.errorClass()), new Group(letter, 1), Group::plus);
+        }
+        return groups.values().stream()
+                .sorted(Comparator.comparingInt(Group::count).reversed())
+                .toList();
     }
 
     /** Returns the ids of all rows that have a dead letter. */
@@ -62,8 +122,8 @@ public final class DeadLetterAdmin {
             throw new IllegalArgumentException("page size must be at least 1, but is " + size);
         }
         Optional<PageCursor> cursor = after.map(PageCursor::parse);
-        List<DeadLetter> rest = new ArrayList<>(new DeadLetterReader(config, channel).listWithoutPayloads(filter));
-        rest.removeIf(letter -> cursor.isPresent() && !cursor.get().isBefore(letter));
+        List<DeadLetter> selected = listWithoutPayloads(channel, filter);
+        List<DeadLetter> rest = cursor.map(last -> last.remainderOf(selected)).orElse(selected);
         return rest.size() <= size
                 ? new Page(rest, Optional.empty())
                 : new Page(
@@ -80,7 +140,7 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport expire(String channel, DeadLetterFilter filter, Instant before, OperatorRequest request) {
-        return new DeadLetterActions(config, channel, request).expire(filter, before);
+        return new DeadLetterActions(config, new DeadLetterReader(config, channel), request).expire(filter, before);
     }
 
     /** Finds a dead letter by row id or letter id. Returns the latest if several share the row id. */
@@ -101,10 +161,10 @@ public final class DeadLetterAdmin {
 
     ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request, int batchRows) {
         if (channel.equals(Topics.COMMANDS)) {
-            List<DeadLetter> letters = new DeadLetterReader(config, channel).listWithoutPayloads(filter);
-            return CommandDeadLetters.bySource(config, request, letters, CommandDeadLetters::replay);
+            List<DeadLetter> letters = listWithoutPayloads(channel, filter);
+            return CommandDeadLetters.bySource(config, reader(channel), request, letters, CommandDeadLetters::replay);
         }
-        try (EventReplay replay = new EventReplay(config, channel, request)) {
+        try (EventReplay replay = new EventReplay(config, reader(channel), request)) {
             return replay.run(filter, batchRows);
         }
     }
@@ -121,7 +181,7 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, channel, request).discard(requireIds(filter, "discard"));
+        return new DeadLetterActions(config, reader(channel), request).discard(requireIds(filter, "discard"));
     }
 
     public ActionReport discard(String channel, Set<String> rowIds, OperatorRequest request) {
@@ -140,7 +200,7 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, channel, request).skip(requireIds(filter, "skip"));
+        return new DeadLetterActions(config, reader(channel), request).skip(requireIds(filter, "skip"));
     }
 
     public ActionReport skip(String channel, Set<String> rowIds, OperatorRequest request) {
@@ -165,6 +225,6 @@ public final class DeadLetterAdmin {
 
     /** Deletes all letters of a removed subscription. */
     public ActionReport forget(String channel, OperatorRequest request) {
-        return new DeadLetterActions(config, channel, request).forget();
+        return new DeadLetterActions(config, reader(channel), request).forget();
     }
 }

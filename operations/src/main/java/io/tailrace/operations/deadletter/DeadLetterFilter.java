@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
 import java.time.Instant;
@@ -7,13 +8,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
  * A filter for dead letters. All given criteria must match.
  *
  * @param rowIds row ids or {@linkplain DeadLetter#letterId() letter ids}; empty for all
- * @param name an exact event or command name, or a prefix such as {@code sales.*}
+ * @param name an event or command name, in which {@code *} matches any text
  * @param sources {@code ce_source} values; empty for all
  * @param limit the maximum number of results, applied after sorting; at least 1
  * @param failed matches the time of the last failure, or the record timestamp if that is unknown
@@ -83,19 +85,41 @@ public record DeadLetterFilter(
         return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
     }
 
-    boolean matches(DeadLetter letter) {
-        return (rowIds.isEmpty() || rowIds.contains(letter.rowId()) || rowIds.contains(letter.letterId()))
+    /** Tests all criteria but the limit. */
+    Predicate<DeadLetter> matcher() {
+        // A letter id is a digest, so it is computed only for these rows.
+        Set<String> candidates = rowIds.stream().map(DeadLetterIds::rowId).collect(Collectors.toSet());
+        Optional<String[]> nameParts = name.map(pattern -> pattern.split("\\*", -1));
+        boolean isAnyTime = failed.equals(TimeWindow.UNBOUNDED);
+        return letter -> (rowIds.isEmpty()
+                        || rowIds.contains(letter.rowId())
+                        || (candidates.contains(letter.rowId()) && rowIds.contains(letter.letterId())))
                 && (sources.isEmpty() || sources.contains(letter.source()))
-                && failed.contains(letter.failedAt().orElseGet(() -> Instant.ofEpochMilli(letter.writtenAtMs())))
-                && reason.map(letter.reason()::equals).orElse(true)
-                && name.map(wanted -> matchesName(wanted, letter.name())).orElse(true)
+                && (isAnyTime
+                        || failed.contains(
+                                letter.failedAt().orElseGet(() -> Instant.ofEpochMilli(letter.writtenAtMs()))))
+                && reason.map(wanted -> wanted.equals(letter.reason())).orElse(true)
+                && nameParts.map(wanted -> matchesName(wanted, letter.name())).orElse(true)
                 && orderingKey
                         .map(wanted ->
                                 letter.orderingKey().filter(wanted::equals).isPresent())
                         .orElse(true);
     }
 
-    private static boolean matchesName(String wanted, String name) {
-        return wanted.endsWith(".*") ? name.startsWith(wanted.substring(0, wanted.length() - 1)) : name.equals(wanted);
+    /** Matches the literal parts between the wildcards from left to right. */
+    private static boolean matchesName(String[] parts, String name) {
+        if (parts.length == 1) {
+            return name.equals(parts[0]);
+        }
+        int from = parts[0].length();
+        for (int i = 1; i < parts.length - 1; i++) {
+            int found = name.indexOf(parts[i], from);
+            if (found < 0) {
+                return false;
+            }
+            from = found + parts[i].length();
+        }
+        String last = parts[parts.length - 1];
+        return name.startsWith(parts[0]) && name.endsWith(last) && from + last.length() <= name.length();
     }
 }

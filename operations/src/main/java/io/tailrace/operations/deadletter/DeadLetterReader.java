@@ -1,23 +1,29 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.CompactedTopicReader.LatestRecord;
 import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.DeadLetterLog;
+import io.tailrace.broker.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Reads the current dead letters of one channel from its Kafka topic. The rows of a key are returned in order. Each
- * call reads the whole topic.
+ * Reads the current dead letters of one channel from its Kafka topic. The rows of a key are returned in order. Without
+ * a usable index, each call reads the whole topic and keeps only the selected letters in memory. Thread-safe.
  */
-public record DeadLetterReader(CompactedTopicReader topic, String channel, Duration timeout) {
+public final class DeadLetterReader {
 
     /** Longer than a writer's transaction may stay open. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
@@ -25,31 +31,67 @@ public record DeadLetterReader(CompactedTopicReader topic, String channel, Durat
     /** The limit for one retention pass. The next pass expires the rest. */
     private static final int MAX_EXPIRED = 50_000;
 
+    private final CompactedTopicReader topic;
+    private final String channel;
+    private final Duration timeout;
+    private final Optional<DeadLetterIndex> index;
+
     public DeadLetterReader(TailraceConfig config, String channel) {
-        this(new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel)), channel, READ_TIMEOUT);
+        this(config, channel, Optional.empty());
     }
 
-    List<DeadLetter> list(DeadLetterFilter filter) {
-        return sorted(
-                read(letter -> Optional.of(letter).filter(filter::matches)).live(DeadLetter::withKey), filter);
+    public DeadLetterReader(CompactedTopicReader topic, String channel, Duration timeout) {
+        this(topic, channel, timeout, Optional.empty());
     }
 
-    /** Like {@link #list}, but drops payloads and stack traces to save memory. */
+    DeadLetterReader(TailraceConfig config, String channel, Optional<DeadLetterIndex> index) {
+        this(
+                new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel)),
+                channel,
+                READ_TIMEOUT,
+                index);
+    }
+
+    private DeadLetterReader(
+            CompactedTopicReader topic, String channel, Duration timeout, Optional<DeadLetterIndex> index) {
+        this.topic = topic;
+        this.channel = channel;
+        this.timeout = timeout;
+        this.index = index;
+    }
+
+    String channel() {
+        return channel;
+    }
+
+    /** Returns the selected dead letters without payloads and stack traces. */
     public List<DeadLetter> listWithoutPayloads(DeadLetterFilter filter) {
-        return sorted(read(letter -> summary(letter, filter)).live(DeadLetter::withKey), filter);
+        return select(indexed().orElseGet(() -> scan(filter)), filter);
+    }
+
+    /** Fetches the complete records, by letter id. Omits those that compaction has removed since the listing. */
+    Map<String, DeadLetter> fetch(RecordFetcher fetcher, List<DeadLetter> summaries) {
+        Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
+        summaries.forEach(summary -> offsets.computeIfAbsent(summary.partition(), partition -> new TreeSet<>())
+                .add(summary.offset()));
+        return offsets.entrySet().stream()
+                .flatMap(partition -> fetcher.fetch(partition.getKey(), partition.getValue()).stream())
+                .map(record -> DeadLetter.of(channel, LatestRecord.of(record)))
+                .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
     }
 
     /** The selected dead letters without payloads, and the letter ids of the whole topic. */
     record Snapshot(List<DeadLetter> selected, Set<String> letterIds) {}
 
     Snapshot snapshot(DeadLetterFilter filter) {
-        record Entry(String id, Optional<DeadLetter> summary) {}
-        DeadLetterLog<Entry> all = read(letter -> Optional.of(new Entry(letter.letterId(), summary(letter, filter))));
-        List<Optional<DeadLetter>> summaries =
-                all.live((entry, key) -> entry.summary().map(summary -> summary.withKey(key)));
-        return new Snapshot(
-                sorted(summaries.stream().flatMap(Optional::stream).toList(), filter),
-                Set.copyOf(all.live((entry, key) -> entry.id())));
+        return indexed()
+                .map(all -> new Snapshot(
+                        select(all, filter),
+                        all.stream().map(DeadLetter::letterId).collect(Collectors.toSet())))
+                .orElseGet(() -> new Snapshot(
+                        select(scan(filter), filter),
+                        Set.copyOf(
+                                read(letter -> Optional.of(letter.letterId())).live((id, key) -> id))));
     }
 
     Set<String> rowIds() {
@@ -58,8 +100,7 @@ public record DeadLetterReader(CompactedTopicReader topic, String channel, Durat
 
     /** Returns the selected dead letters whose last failure and record timestamp are both before the given time. */
     List<DeadLetter> olderThan(Instant before, DeadLetterFilter filter) {
-        Predicate<DeadLetter> isOld =
-                letter -> filter.matches(letter) && letter.lastActivityMs() < before.toEpochMilli();
+        Predicate<DeadLetter> isOld = filter.matcher().and(letter -> letter.lastActivityMs() < before.toEpochMilli());
         DeadLetterLog<String> old =
                 read(letter -> Optional.of(letter).filter(isOld).map(DeadLetter::letterId));
         // The limit applies after the read: letters that were removed stay in the topic until it is compacted.
@@ -75,14 +116,18 @@ public record DeadLetterReader(CompactedTopicReader topic, String channel, Durat
         return DeadLetterLog.read(topic, channel, timeout, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
-    private static Optional<DeadLetter> summary(DeadLetter letter, DeadLetterFilter filter) {
-        return Optional.of(letter).filter(filter::matches).map(DeadLetter::withoutPayload);
+    private Optional<List<DeadLetter>> indexed() {
+        return index.flatMap(letters -> letters.current(timeout));
     }
 
-    private static List<DeadLetter> sorted(List<DeadLetter> letters, DeadLetterFilter filter) {
-        return letters.stream()
-                .sorted(DeadLetter.REPLAY_ORDER)
-                .limit(filter.limit())
-                .toList();
+    private List<DeadLetter> scan(DeadLetterFilter filter) {
+        Predicate<DeadLetter> matcher = filter.matcher();
+        DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
+        return SortableLetter.sorted(read(letter ->
+                Optional.of(letter).filter(matcher).map(summarizer::summarize).map(SortableLetter::of)));
+    }
+
+    private static List<DeadLetter> select(List<DeadLetter> letters, DeadLetterFilter filter) {
+        return letters.stream().filter(filter.matcher()).limit(filter.limit()).toList();
     }
 }

@@ -1,6 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.CompactedTopicReader.LatestRecord;
 import io.tailrace.broker.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetterTransactions.PlannedWrite;
@@ -9,12 +8,8 @@ import io.tailrace.operations.deadletter.Replay.LetterResult;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +23,7 @@ final class EventReplay implements AutoCloseable {
     private static final String CHANGED = "the row changed during the replay, or has unreadable headers";
 
     private final TailraceConfig config;
+    private final DeadLetterReader reader;
     private final String channel;
     private final OperatorRequest request;
     private final PayloadRestorer restorer;
@@ -37,9 +33,10 @@ final class EventReplay implements AutoCloseable {
     /** How many newer events of the same ordering key were delivered, by {@link DeadLetter#key()}. */
     private Map<String, NewerCount> newer = Map.of();
 
-    EventReplay(TailraceConfig config, String channel, OperatorRequest request) {
+    EventReplay(TailraceConfig config, DeadLetterReader reader, OperatorRequest request) {
         this.config = config;
-        this.channel = channel;
+        this.reader = reader;
+        this.channel = reader.channel();
         this.request = request;
         this.restorer = new PayloadRestorer(config);
         this.topic = new RecordFetcher(config.kafka(), config.topicNames().deadLetters(channel));
@@ -56,7 +53,7 @@ final class EventReplay implements AutoCloseable {
     }
 
     private List<DeadLetter> read(DeadLetterFilter filter) {
-        DeadLetterReader.Snapshot letters = new DeadLetterReader(config, channel).snapshot(filter);
+        DeadLetterReader.Snapshot letters = reader.snapshot(filter);
         newer = new NewerEventCounter(config).count(letters.selected(), letters.letterIds());
         restorer.lookUp(letters.selected());
         return letters.selected();
@@ -72,13 +69,7 @@ final class EventReplay implements AutoCloseable {
 
     /** Reads the payloads of one batch. */
     private List<PlannedWrite> planBatch(List<DeadLetter> batch) {
-        Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
-        batch.forEach(summary -> offsets.computeIfAbsent(summary.partition(), partition -> new TreeSet<>())
-                .add(summary.offset()));
-        Map<String, DeadLetter> withPayload = offsets.entrySet().stream()
-                .flatMap(partition -> topic.fetch(partition.getKey(), partition.getValue()).stream())
-                .map(record -> DeadLetter.of(channel, LatestRecord.of(record)))
-                .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
+        Map<String, DeadLetter> withPayload = reader.fetch(topic, batch);
         return batch.stream()
                 .map(summary -> planStep(summary, withPayload.get(summary.letterId())))
                 .toList();

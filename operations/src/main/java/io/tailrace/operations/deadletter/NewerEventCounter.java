@@ -106,11 +106,11 @@ final class NewerEventCounter {
         boolean isRecreated = end < first;
         long start = isRecreated ? logStart : Math.max(logStart, first);
         isComplete &= scan(consumer, from, start, end, tally, deadline);
-        boolean isScanComplete = isComplete;
+        tally.accumulate();
         Map<String, NewerCount> newer = new HashMap<>();
         for (DeadLetter letter : letters) {
             boolean isTrimmed = !isRecreated && offset(letter) + 1 < logStart;
-            newer.put(letter.key(), new NewerCount(tally.newerThan(letter), isScanComplete && !isTrimmed));
+            newer.put(letter.key(), new NewerCount(tally.newerThan(letter), isComplete && !isTrimmed));
         }
         return newer;
     }
@@ -219,14 +219,21 @@ final class NewerEventCounter {
             }
         }
 
+        /** Ends the scan: adds to each count those of the key's later dead letters. */
+        void accumulate() {
+            for (NavigableMap<Place, Long> letters : counts.values()) {
+                long sum = 0;
+                for (Map.Entry<Place, Long> count : letters.descendingMap().entrySet()) {
+                    sum += count.getValue();
+                    count.setValue(sum);
+                }
+            }
+        }
+
         long newerThan(DeadLetter letter) {
             NavigableMap<Place, Long> letters = counts.get(keyOf(letter));
             Optional<Place> place = letter.place();
-            return letters == null || place.isEmpty()
-                    ? 0
-                    : letters.tailMap(place.get(), true).values().stream()
-                            .mapToLong(Long::longValue)
-                            .sum();
+            return letters == null || place.isEmpty() ? 0 : letters.getOrDefault(place.get(), 0L);
         }
     }
 }

@@ -6,6 +6,9 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * An opaque cursor for paging through dead letters. It holds the sort key of a page's last dead letter, so it stays
@@ -38,13 +41,15 @@ record PageCursor(String source, String place, long writtenAtMs, String rowId) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(parts.getBytes(StandardCharsets.UTF_8));
     }
 
-    boolean isBefore(DeadLetter letter) {
+    /** Returns the part of a sorted list that follows this cursor. */
+    List<DeadLetter> remainderOf(List<DeadLetter> sorted) {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_SOURCE, source)
                 .put(HeaderName.PLACE, place)
                 .build();
-        DeadLetter last =
-                new DeadLetter(letter.channel(), rowId, headers, Bytes.of(new byte[0]), 0, 0, writtenAtMs, rowId, 0);
-        return DeadLetter.REPLAY_ORDER.compare(last, letter) < 0;
+        DeadLetter last = new DeadLetter("", rowId, headers, Bytes.of(new byte[0]), 0, 0, writtenAtMs, rowId, 0);
+        int found = Collections.binarySearch(
+                sorted, last, Comparator.comparing(SortableLetter::of, SortableLetter.REPLAY_ORDER));
+        return sorted.subList(Math.abs(found + 1), sorted.size());
     }
 }

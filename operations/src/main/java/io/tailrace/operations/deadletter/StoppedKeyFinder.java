@@ -14,9 +14,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
@@ -97,20 +96,30 @@ public final class StoppedKeyFinder {
                 isComplete &= rows.read(consumer, new TopicPartition(changelog, partition), deadline);
             }
             Map<String, StoppedKey> stoppedKeys = new HashMap<>();
-            keyed.forEach(letter ->
-                    stoppedKey(letter, rows).ifPresent(stoppedKey -> stoppedKeys.put(letter.key(), stoppedKey)));
+            keyed.stream()
+                    .collect(Collectors.groupingBy(NewerEventCounter::keyOf))
+                    .forEach((key, keyLetters) -> {
+                        Map<Place, StoppedKey> stops = stopsOf(rows.lane(key));
+                        keyLetters.forEach(letter ->
+                                letter.place().map(stops::get).ifPresent(stop -> stoppedKeys.put(letter.key(), stop)));
+                    });
             return new StoppedKeys(stoppedKeys, isComplete);
         }
     }
 
-    private static Optional<StoppedKey> stoppedKey(DeadLetter letter, LaneChangelogReader rows) {
-        NavigableMap<Place, Boolean> lane = new TreeMap<>(rows.lane(NewerEventCounter.keyOf(letter)));
-        return letter.place()
-                .filter(place -> lane.getOrDefault(place, false))
-                .map(place -> new StoppedKey(
-                        lane.tailMap(place, false).values().stream()
-                                .filter(isStopped -> !isStopped)
-                                .count(),
-                        lane.firstKey().equals(place)));
+    /** Finds the rows that stop a lane, in one pass. */
+    private static Map<Place, StoppedKey> stopsOf(NavigableMap<Place, Boolean> lane) {
+        Map<Place, StoppedKey> stops = new HashMap<>();
+        long blockedRows = 0;
+        for (Map.Entry<Place, Boolean> row : lane.descendingMap().entrySet()) {
+            if (row.getValue()) {
+                stops.put(
+                        row.getKey(),
+                        new StoppedKey(blockedRows, lane.firstKey().equals(row.getKey())));
+            } else {
+                blockedRows++;
+            }
+        }
+        return stops;
     }
 }

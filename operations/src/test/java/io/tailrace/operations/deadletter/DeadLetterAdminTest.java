@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.Completion;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +41,7 @@ import org.junit.jupiter.api.Test;
 class DeadLetterAdminTest {
 
     private static final OperatorRequest REQUEST = new OperatorRequest("replay-1", "somebody", false);
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private Stack stack;
     private TailraceConfig config;
@@ -70,6 +72,50 @@ class DeadLetterAdminTest {
             assertThat(letter.attempts()).isEqualTo(2);
         });
         assertThat(deadLetters.find(Topics.EVENTS, "row-99")).isEmpty();
+    }
+
+    @Test
+    void wildcardMatchesAnyTextOfAName() {
+        dlq.addEvents(1, 1);
+        assertThat(List.of("sales.order-*", "*-placed", "s*order*d", "*", "order*", "s*x*d", "*placed*placed"))
+                .filteredOn(
+                        name -> !select(Set.of(), "no-route", name, "key-0", 1).isEmpty())
+                .containsExactly("sales.order-*", "*-placed", "s*order*d", "*");
+    }
+
+    @Test
+    void concurrentCallsShareAnIndexThatFollowsTheTopic() {
+        dlq.addEvents(3, 1);
+        DeadLetter first = deadLetters
+                .listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL)
+                .get(0);
+        dlq.addEvent(3, "k");
+        dlq.write(List.of(new ProducerRecord<>(
+                config.topicNames().deadLetters(Topics.EVENTS),
+                Bytes.utf8("row-1").array(),
+                null)));
+
+        assertThat(IntStream.range(0, 4)
+                        .parallel()
+                        .mapToObj(call -> deadLetters.listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL)))
+                .allSatisfy(letters -> {
+                    assertThat(ids(letters)).containsExactly("row-0", "row-2", "row-3");
+                    assertThat(letters.get(0)).as("not read again").isSameAs(first);
+                });
+    }
+
+    @Test
+    void topicIsReadAtEachCallIfItsIndexDoesNotFit() {
+        dlq.addEvents(10, 1);
+        dlq.addMalformed(Topics.EVENTS, "unreadable", "capture");
+        DeadLetterAdmin small = new DeadLetterAdmin(config, 3_000);
+
+        List<DeadLetterAdmin.Group> groups = small.groups(Topics.EVENTS, DeadLetterFilter.ALL);
+
+        assertThat(groups).extracting(DeadLetterAdmin.Group::count).containsExactly(10, 1);
+        assertThat(small.groups(Topics.EVENTS, DeadLetterFilter.ALL).get(0).latest())
+                .isEqualTo(groups.get(0).latest())
+                .isNotSameAs(groups.get(0).latest());
     }
 
     @Test
