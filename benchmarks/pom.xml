@@ -39,6 +39,14 @@
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>operations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>cli</artifactId>
+    </dependency>
     <!-- For the capture comparison: Debezium, run as in Debezium Server. -->
     <dependency>
       <groupId>io.debezium</groupId>

@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks;
 
+import io.tailrace.benchmarks.growth.GrowthBenchmark;
 import io.tailrace.benchmarks.profile.ProfileCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -13,6 +14,7 @@ import picocli.CommandLine.Command;
             RouteBenchmark.class,
             LatencyBenchmark.class,
             CommandsBenchmark.class,
+            GrowthBenchmark.class,
             ProfileCommand.class
         },
         mixinStandardHelpOptions = true)

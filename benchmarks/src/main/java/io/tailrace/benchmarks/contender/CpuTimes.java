@@ -17,9 +17,10 @@ import java.util.TreeMap;
  * @param gcMillis time spent in garbage collections
  * @param nanosByServer the broker and PostgreSQL, with a resolution of 10 ms
  */
-record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByServer) {
+public record CpuTimes(
+        long processNanos, Map<String, Long> nanosByThread, long gcMillis, Map<String, Long> nanosByServer) {
 
-    static CpuTimes now(long postmaster) {
+    public static CpuTimes now(long postmaster) {
         long process = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         Map<String, Long> byThread = new TreeMap<>();
@@ -70,10 +71,9 @@ record CpuTimes(long processNanos, Map<String, Long> nanosByThread, long gcMilli
         Map<String, Long> nanos = new TreeMap<>();
         // The broker runs in the JVM that started this one.
         ProcessHandle.current().parent().ifPresent(broker -> nanos.put("broker", nanos(broker)));
-        // The time of a backend that has exited is lost. The backends of a drain do not exit.
         ProcessHandle.of(postmaster)
                 .map(server -> server.descendants().mapToLong(CpuTimes::nanos).sum())
-                .ifPresent(sum -> nanos.put("postgresql", sum));
+                .ifPresent(sum -> nanos.put("postgresql", sum + NativeThreads.exitedChildrenNanos(postmaster)));
         return nanos;
     }
 

@@ -13,7 +13,7 @@ import javax.management.NotificationEmitter;
 import javax.management.openmbean.CompositeData;
 
 /** Tracks the peak heap usage after garbage collections, which approximates the heap that a contender needs. */
-final class HeapMonitor {
+public final class HeapMonitor {
 
     private static final double MIB = 1 << 20;
 
@@ -24,18 +24,18 @@ final class HeapMonitor {
     private final AtomicLong maxBytes = new AtomicLong();
 
     /** Registers listeners that stay until the JVM exits. */
-    HeapMonitor() {
+    public HeapMonitor() {
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             ((NotificationEmitter) collector)
                     .addNotificationListener((notification, handback) -> onCollection(notification), null, null);
         }
     }
 
-    void reset() {
+    public void reset() {
         maxBytes.set(0);
     }
 
-    double maxMiB() {
+    public double maxMiB() {
         long max = maxBytes.get();
         long bytes = max > 0
                 ? max

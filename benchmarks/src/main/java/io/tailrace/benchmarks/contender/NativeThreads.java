@@ -37,15 +37,28 @@ final class NativeThreads {
         return nanos;
     }
 
+    /** Returns the CPU time of a process's children that have exited; 0 if unavailable. */
+    static long exitedChildrenNanos(long pid) {
+        try {
+            return nanos(Files.readString(Path.of("/proc/" + pid + "/stat")), USER_TIME_INDEX + 2);
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
+    private static long nanos(String stat, int userTimeIndex) {
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", userTimeIndex + 3);
+        return (Long.parseLong(fields[userTimeIndex]) + Long.parseLong(fields[userTimeIndex + 1])) * NANOS_PER_TICK;
+    }
+
     private static void add(Path task, Map<String, Long> nanos) {
         try {
             String stat = Files.readString(task.resolve("stat"));
             String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-            String[] numbers = stat.substring(stat.lastIndexOf(')') + 2).split(" ", USER_TIME_INDEX + 3);
-            long ticks = Long.parseLong(numbers[USER_TIME_INDEX]) + Long.parseLong(numbers[USER_TIME_INDEX + 1]);
+
             String kind = kind(name);
             if (!kind.isEmpty()) {
-                nanos.merge(kind, ticks * NANOS_PER_TICK, Long::sum);
+                nanos.merge(kind, nanos(stat, USER_TIME_INDEX), Long::sum);
             }
         } catch (IOException e) {
             // The thread ended after it was listed.

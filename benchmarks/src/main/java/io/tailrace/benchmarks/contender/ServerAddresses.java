@@ -10,12 +10,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * The addresses of a benchmark's local PostgreSQL and broker. The database user is {@code postgres}, without a
  * password.
  */
-record ServerAddresses(int postgresPort, String bootstrapServers) {
+public record ServerAddresses(int postgresPort, String bootstrapServers) {
 
     static final String HOST = "127.0.0.1";
     static final String USER = "postgres";
 
-    String jdbcUrl(BenchmarkDatabase database) {
+    public String jdbcUrl(BenchmarkDatabase database) {
         return "jdbc:postgresql://" + HOST + ":" + postgresPort + "/" + database.name() + "?user=" + USER;
     }
 

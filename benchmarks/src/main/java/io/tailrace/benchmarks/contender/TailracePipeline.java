@@ -29,17 +29,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs parts of Tailrace in one JVM for a benchmark, with the default configuration and any overrides. */
-final class TailracePipeline implements ContenderPipeline {
+public final class TailracePipeline implements ContenderPipeline {
 
     private final Path stores = Directories.createTemporary("tailrace-benchmark-stores-");
     private final List<Part> parts = new ArrayList<>();
+    private final List<SimpleMeterRegistry> registries = new ArrayList<>();
     private final ConfigTree file;
     /** Counts the rows that the last part has finished. */
     private LongSupplier delivered = () -> 0;
 
     private volatile boolean halted;
 
-    TailracePipeline(
+    public TailracePipeline(
             ServerAddresses servers, BenchmarkDatabase database, String outboxMode, Map<String, String> settings) {
         file = new ConfigTree(servers.postgresPort(), database.name(), servers.bootstrapServers())
                 .set("outbox.mode", outboxMode)
@@ -54,16 +55,16 @@ final class TailracePipeline implements ContenderPipeline {
     }
 
     /** The engine counts a row when its batch is committed. */
-    TailracePipeline withEngine() {
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    public TailracePipeline withEngine() {
+        SimpleMeterRegistry registry = newRegistry();
         parts.add(new CdcEngine(config(), registry, Clock.systemUTC(), () -> halted = true));
         delivered = () -> count(registry.find(EngineMetrics.PREFIX + "rows").counter());
         return this;
     }
 
     /** The router counts a row up to one commit interval before it is committed. */
-    TailracePipeline withRouter() {
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    public TailracePipeline withRouter() {
+        SimpleMeterRegistry registry = newRegistry();
         parts.add(new OutboxRouter(config(), registry, Clock.systemUTC()));
         // Looked up once, because a search every 2 ms would distort the measurement.
         Collection<Counter> routed = registry.get("tailrace.router.routed").counters();
@@ -71,9 +72,9 @@ final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
-    TailracePipeline withExecutor(boolean sharesTransaction) {
+    public TailracePipeline withExecutor(boolean sharesTransaction) {
         Handlers handlers = Handlers.of(new ReminderHandler(new CommandWork(), sharesTransaction));
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        SimpleMeterRegistry registry = newRegistry();
         parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
         delivered = () -> count(registry.find("tailrace.executor.processed")
                 .tag("outcome", "completed")
@@ -102,6 +103,20 @@ final class TailracePipeline implements ContenderPipeline {
         Collections.reverse(parts);
         parts.forEach(Part::close);
         Directories.delete(stores);
+    }
+
+    /** Sums a counter or gauge over all its tags. */
+    public double meter(String name) {
+        return registries.stream()
+                .flatMap(registry -> registry.find(name).meters().stream())
+                .mapToDouble(meter -> meter.measure().iterator().next().getValue())
+                .sum();
+    }
+
+    private SimpleMeterRegistry newRegistry() {
+        SimpleMeterRegistry added = new SimpleMeterRegistry();
+        registries.add(added);
+        return added;
     }
 
     private static long count(@Nullable Counter counter) {

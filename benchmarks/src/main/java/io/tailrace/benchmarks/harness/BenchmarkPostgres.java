@@ -26,7 +26,7 @@ public final class BenchmarkPostgres implements AutoCloseable {
     }
 
     /** Starts a durable server on which no autovacuum or checkpoint interrupts a measurement. */
-    static BenchmarkPostgres start(OutboxKind outbox) throws SQLException {
+    public static BenchmarkPostgres start(OutboxKind outbox) throws SQLException {
         BenchmarkPostgres postgres = new BenchmarkPostgres(
                 EmbeddedPostgres.builder()
                         .setting("autovacuum", "off")
@@ -49,7 +49,7 @@ public final class BenchmarkPostgres implements AutoCloseable {
         return new DatabaseSetup(settings, outbox, new SqlRunner(server.jdbcUrl(settings.name())));
     }
 
-    int port() {
+    public int port() {
         return server.port();
     }
 
@@ -79,7 +79,7 @@ public final class BenchmarkPostgres implements AutoCloseable {
     }
 
     /** The process id of the postmaster, the parent of all server processes. */
-    long postmasterPid() throws IOException {
+    public long postmasterPid() throws IOException {
         Path file = server.dataDirectory().resolve("postmaster.pid");
         return Long.parseLong(Files.readAllLines(file).get(0));
     }

@@ -19,7 +19,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 
 /** Recreates the topics for each contender and counts the rows that it delivered. */
-final class BenchmarkTopics implements AutoCloseable {
+public final class BenchmarkTopics implements AutoCloseable {
 
     /** Tailrace's default. */
     private static final int PARTITIONS = 12;
@@ -29,7 +29,7 @@ final class BenchmarkTopics implements AutoCloseable {
     private final String bootstrapServers;
     private final Admin admin;
 
-    BenchmarkTopics(String bootstrapServers) {
+    public BenchmarkTopics(String bootstrapServers) {
         this.bootstrapServers = bootstrapServers;
         this.admin = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers));
     }
@@ -38,7 +38,7 @@ final class BenchmarkTopics implements AutoCloseable {
     record TopicCounts(int distinct, int repeated) {}
 
     /** Deletes all consumer groups and all topics except {@code kept}, then creates {@code topics}. */
-    void reset(Set<String> kept, List<String> topics) throws Exception {
+    public void reset(Set<String> kept, List<String> topics) throws Exception {
         removeGroups();
         admin.deleteTopics(topicsExcept(kept)).all().get();
         if (!Wait.until(TIMEOUT, 50, () -> topicsExcept(kept).isEmpty())) {

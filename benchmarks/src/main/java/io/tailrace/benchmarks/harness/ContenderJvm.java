@@ -6,19 +6,25 @@ import io.tailrace.embedded.harness.JavaProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Starts a {@link ContenderProcess} in a child JVM and reads its reports. */
-final class ContenderJvm extends JavaProcess {
+public final class ContenderJvm extends JavaProcess {
 
     /** A contender that stalls ends by itself, so this limit is never the first to apply. */
     private static final Duration TIMEOUT = Duration.ofDays(1);
 
-    ContenderJvm(List<String> command, Path log) {
-        super("the contender", CLASS_PATH, command, log);
+    public ContenderJvm(List<String> command, Path log) {
+        super(
+                "the contender",
+                CLASS_PATH,
+                Stream.concat(Stream.of("-Dlogback.configurationFile=benchmarks-logback.xml"), command.stream())
+                        .toList(),
+                log);
     }
 
     /** Waits for a line with the prefix and returns the rest of it. */
-    String await(String prefix) {
+    public String await(String prefix) {
         return awaitLine("'" + prefix.strip() + "'", line -> line.startsWith(prefix), TIMEOUT)
                 .substring(prefix.length());
     }

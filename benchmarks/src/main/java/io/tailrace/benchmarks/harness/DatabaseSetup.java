@@ -12,10 +12,10 @@ import java.sql.SQLException;
  * Prepares the tables and replication slots of one benchmark database. An unread template slot keeps the start
  * position. Each contender gets a copy of it, so all read exactly the same WAL.
  */
-record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRunner sql) {
+public record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRunner sql) {
 
     /** Creates the tables and the publication. */
-    void create() throws SQLException {
+    public void create() throws SQLException {
         if (outbox == OutboxKind.EVENT_ROUTER) {
             String publication = "CREATE PUBLICATION %s FOR TABLE outboxevent WITH (publish = 'insert')";
             sql.execute(
@@ -32,7 +32,7 @@ record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRunner sq
     }
 
     /** Empties the tables and makes later drains start at the current WAL position. */
-    void clearBacklog() throws SQLException {
+    public void clearBacklog() throws SQLException {
         dropSlot(slot());
         dropSlot(templateSlot());
         for (String table : RowSql.tables(outbox)) {
@@ -49,7 +49,7 @@ record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRunner sq
     }
 
     /** Gives the next contender its own copy of the slot. */
-    void resetSlot() throws SQLException {
+    public void resetSlot() throws SQLException {
         dropSlot(slot());
         sql.execute("SELECT pg_copy_logical_replication_slot('%s', '%s')".formatted(templateSlot(), slot()));
         if (outbox != OutboxKind.EVENT_ROUTER) {

@@ -9,9 +9,9 @@ import java.util.List;
  * All outboxes get the same data; Tailrace captures 14 columns and EventRouter 12. In every statement, {@code n} is the
  * row's number.
  */
-final class RowSql {
+public final class RowSql {
 
-    static final String PAYLOAD = """
+    public static final String PAYLOAD = """
             '{"number":"~' || lpad(n::text, 10, '0') || '~","customer":"customer-' || lpad((n % 5000)::text, 6, '0')
             || '","currency":"EUR","total":' || (n % 90000 + 10000)
             || ',"lines":[{"sku":"sku-' || lpad((n % 700)::text, 6, '0') || '","quantity":2,"price":1299},'
@@ -85,7 +85,7 @@ final class RowSql {
     }
 
     /** Returns an INSERT of commands that are due {@code step} microseconds apart, from epoch microsecond {@code first}. */
-    static String schedule(String numbers, long first, long step) {
+    public static String schedule(String numbers, long first, long step) {
         return "INSERT INTO " + commandTable() + " (command_name, ordering_key, payload, run_at, " + ORIGIN_COLUMNS
                 + ") SELECT 'send-reminder', " + KEY + ", (" + PAYLOAD + ")::json, timestamptz 'epoch' + (" + first
                 + " + n * " + step + ") * interval '1 microsecond', " + ORIGIN + " FROM " + numbers;
@@ -100,13 +100,13 @@ final class RowSql {
     }
 
     /** Returns a server-side loop that inserts rows 0 to {@code rows} - 1. */
-    static String fill(OutboxKind outbox, int rows, int rowsPerTransaction) {
+    public static String fill(OutboxKind outbox, int rows, int rowsPerTransaction) {
         String write = write(outbox, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
         return inTransactions(0, rows, rowsPerTransaction, write.replaceFirst("^SELECT", "PERFORM"));
     }
 
     /** A block that runs and commits a statement for each {@code number} from {@code from} to below {@code to}, in steps. */
-    static String inTransactions(int from, int to, int step, String statement) {
+    public static String inTransactions(int from, int to, int step, String statement) {
         return """
                 DO $fill$
                 BEGIN
