@@ -2,6 +2,7 @@ package io.tailrace.executor.claim;
 
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -23,6 +24,18 @@ final class ForbiddenSqlScanner {
     private static final Pattern FUNCTION_NAMES =
             Pattern.compile("set_config|pg_(?:try_)?advisory_lock", Pattern.CASE_INSENSITIVE);
 
+    /** PostgreSQL treats every character beyond ASCII as a letter. */
+    private static final String LETTER = "A-Za-z_\\P{ASCII}";
+
+    private static final Pattern WORD = Pattern.compile("[%1$s][%1$s0-9$]*".formatted(LETTER));
+
+    private static final Pattern DOLLAR_QUOTE = Pattern.compile("\\$(?:[%1$s][%1$s0-9]*)?\\$".formatted(LETTER));
+
+    private static final Pattern BLANK_OR_LINE_COMMENT = Pattern.compile("\\s+|--[^\\r\\n]*");
+
+    /** The token for any string or quoted identifier. */
+    private static final String QUOTED = "'";
+
     private final String sql;
     private int position;
 
@@ -35,42 +48,33 @@ final class ForbiddenSqlScanner {
 
     /** Returns the first forbidden statement keyword, or else function name, in upper case; empty if there is none. */
     static String findFirst(String sql) {
-        String verb = findForbiddenStatement(sql);
+        String verb = new ForbiddenSqlScanner(sql).findForbiddenStatement();
         return verb.isEmpty() && FUNCTION_NAMES.matcher(sql).find()
                 ? new ForbiddenSqlScanner(sql).findForbiddenCall()
                 : verb;
     }
 
-    private static String findForbiddenStatement(String sql) {
-        ForbiddenSqlScanner scanner = new ForbiddenSqlScanner(sql);
-        while (true) {
-            String verb = scanner.readForbiddenKeyword();
-            if (!verb.isEmpty() || !scanner.nextStatement()) {
-                return verb;
-            }
+    private String findForbiddenStatement() {
+        String verb = peekForbiddenKeyword();
+        while (verb.isEmpty() && nextStatement()) {
+            verb = peekForbiddenKeyword();
         }
+        return verb;
     }
 
-    private String readForbiddenKeyword() {
-        String first = readWord();
-        return switch (first) {
+    private String peekForbiddenKeyword() {
+        int start = position;
+        String first = next();
+        String verb = switch (first) {
             case "ABORT", "BEGIN", "COMMIT", "DISCARD", "LISTEN" -> first;
-            case "SET" -> isTransactionScoped() ? "" : first;
+            case "SET" -> accept("LOCAL") || accept("CONSTRAINTS") || accept("TRANSACTION") ? "" : first;
             case "END" -> closesBody() ? "" : first;
-            case "START", "PREPARE" -> readWord().equals("TRANSACTION") ? first + " TRANSACTION" : "";
-            case "ROLLBACK" -> isToSavepoint() ? "" : first;
+            case "START", "PREPARE" -> accept("TRANSACTION") ? first + " TRANSACTION" : "";
+            case "ROLLBACK" -> accept("TO") || accept("WORK", "TO") || accept("TRANSACTION", "TO") ? "" : first;
             default -> "";
         };
-    }
-
-    private boolean isTransactionScoped() {
-        String next = readWord();
-        return next.equals("LOCAL") || next.equals("CONSTRAINTS") || next.equals("TRANSACTION");
-    }
-
-    private boolean isToSavepoint() {
-        String next = readWord();
-        return (next.equals("WORK") || next.equals("TRANSACTION") ? readWord() : next).equals("TO");
+        position = start;
+        return verb;
     }
 
     private boolean closesBody() {
@@ -84,71 +88,23 @@ final class ForbiddenSqlScanner {
         if (sql.indexOf(';', position) < 0) {
             return false;
         }
-        while (position < sql.length()) {
-            char c = sql.charAt(position);
-            if (c == ';') {
-                position++;
+        for (String token = next(); !token.isEmpty(); token = next()) {
+            if (token.equals(";")) {
                 return true;
             }
-            if (isWordStart(c)) {
-                skipWord();
-            } else {
-                skipNonWord(c);
-            }
+            inFunctionBody |= token.equals("BEGIN") && accept("ATOMIC");
         }
         return false;
     }
 
-    /** Skips a quoted token, a comment, or else one character. */
-    private void skipNonWord(char c) {
-        if (c == '\'' || c == '"') {
-            skipQuoted(c, false);
-        } else if (c == '$') {
-            skipDollarQuoted();
-        } else if (!skipComment()) {
-            position++;
-        }
-    }
-
-    private void skipWord() {
-        if (readWordOrEscapeString().equals("BEGIN") && readWord().equals("ATOMIC")) {
-            inFunctionBody = true;
-        }
-    }
-
-    /** Reads the next word. For an escape string, skips the literal and returns "E". */
-    private String readWordOrEscapeString() {
-        String word = readWord();
-        if (word.equals("E") && isAt('\'')) {
-            skipQuoted('\'', true);
-        }
-        return word;
-    }
-
-    private boolean isAt(char c) {
-        return position < sql.length() && sql.charAt(position) == c;
-    }
-
     private String findForbiddenCall() {
-        while (position < sql.length()) {
-            char c = sql.charAt(position);
-            if (!isWordStart(c)) {
-                skipNonWord(c);
-                continue;
-            }
-            String word = readWordOrEscapeString();
-            if (SESSION_LOCK_FUNCTIONS.contains(word)
-                    ? isAtArgumentList()
-                    : word.equals(SET_CONFIG) && isAtArgumentList() && !isLocal()) {
-                return word;
+        for (String token = next(); !token.isEmpty(); token = next()) {
+            boolean takesSessionLock = SESSION_LOCK_FUNCTIONS.contains(token) && accept("(");
+            if (takesSessionLock || (token.equals(SET_CONFIG) && accept("(") && !isLocal())) {
+                return token;
             }
         }
         return "";
-    }
-
-    private boolean isAtArgumentList() {
-        skipWhitespace();
-        return isAt('(');
     }
 
     /**
@@ -157,90 +113,80 @@ final class ForbiddenSqlScanner {
      */
     private boolean isLocal() {
         int before = position;
-        position++;
-        boolean local = skipArguments(2) && isTrue();
+        boolean local = skipArguments(2)
+                && (accept("TRUE", ")")
+                        || accept("IS_LOCAL", "=", ">", "TRUE", ")")
+                        || accept("IS_LOCAL", ":", "=", "TRUE", ")"));
         position = before;
         return local;
     }
 
-    private boolean isTrue() {
-        String word = readWord();
-        if (word.equals("IS_LOCAL") && skipNamedArgumentOperator()) {
-            word = readWord();
-        }
-        skipWhitespace();
-        return word.equals("TRUE") && isAt(')');
-    }
-
-    private boolean skipNamedArgumentOperator() {
-        skipWhitespace();
-        boolean named = sql.startsWith("=>", position) || sql.startsWith(":=", position);
-        position += named ? 2 : 0;
-        return named;
-    }
-
+    /** Advances past that many commas of the current call. Returns false if the call ends first. */
     private boolean skipArguments(int count) {
-        boolean skipped = true;
-        for (int n = 0; skipped && n < count; n++) {
-            skipped = nextArgument();
+        int depth = 0;
+        int commas = 0;
+        while (commas < count && depth >= 0 && position < sql.length()) {
+            switch (next()) {
+                case "(", "[" -> depth++;
+                case ")", "]" -> depth--;
+                case "," -> commas += depth == 0 ? 1 : 0;
+                default -> {}
+            }
         }
-        return skipped;
+        return commas == count;
     }
 
-    /** Advances past the comma after this argument. Returns false for the last argument. */
-    private boolean nextArgument() {
-        int depth = 0;
-        while (position < sql.length()) {
-            char c = sql.charAt(position);
-            if (isWordStart(c)) {
-                readWordOrEscapeString();
-                continue;
-            }
-            if (c == ')' && depth == 0) {
+    /** Advances past these tokens if all of them come next. */
+    private boolean accept(String... tokens) {
+        int start = position;
+        for (String token : tokens) {
+            if (!next().equals(token)) {
+                position = start;
                 return false;
             }
-            depth += c == '(' || c == '[' ? 1 : c == ')' || c == ']' ? -1 : 0;
-            skipNonWord(c);
-            if (c == ',' && depth == 0) {
-                return true;
-            }
         }
-        return false;
+        return true;
     }
 
-    /** Skips whitespace and comments, then reads a word in upper case; empty if the next token is not a word. */
-    private String readWord() {
-        skipWhitespace();
-        int start = position;
-        if (position < sql.length() && isWordStart(sql.charAt(position))) {
-            while (position < sql.length() && isWordPart(sql.charAt(position))) {
-                position++;
-            }
-        }
-        return sql.substring(start, position).toUpperCase(Locale.ROOT);
-    }
-
-    private void skipWhitespace() {
-        while (position < sql.length() && (isBlank(sql.charAt(position)) || skipComment())) {
-            if (position < sql.length() && isBlank(sql.charAt(position))) {
-                position++;
-            }
-        }
-    }
-
-    /** Returns false if no comment starts at the current position. */
-    private boolean skipComment() {
-        if (sql.startsWith("--", position)) {
-            while (position < sql.length() && sql.charAt(position) != '\n' && sql.charAt(position) != '\r') {
-                position++;
-            }
-            return true;
-        }
-        if (!sql.startsWith("/*", position)) {
-            return false;
-        }
-        int depth = 0;
+    /** Reads a word in upper case, {@link #QUOTED}, or one other character. Returns an empty string at the end. */
+    private String next() {
         do {
+            skipBlockComments();
+        } while (!read(BLANK_OR_LINE_COMMENT).isEmpty());
+        String word = read(WORD).toUpperCase(Locale.ROOT);
+        if (word.equals("E") && sql.startsWith("'", position)) {
+            skipQuoted('\'', true);
+            return QUOTED;
+        }
+        if (!word.isEmpty() || position == sql.length()) {
+            return word;
+        }
+        String delimiter = read(DOLLAR_QUOTE);
+        if (!delimiter.isEmpty()) {
+            int end = sql.indexOf(delimiter, position);
+            position = end < 0 ? sql.length() : end + delimiter.length();
+            return QUOTED;
+        }
+        char c = sql.charAt(position);
+        if (c == '\'' || c == '"') {
+            skipQuoted(c, false);
+            return QUOTED;
+        }
+        position++;
+        return String.valueOf(c);
+    }
+
+    /** Reads the match at the current position; empty if there is none. */
+    private String read(Pattern pattern) {
+        Matcher matcher = pattern.matcher(sql).region(position, sql.length());
+        String text = matcher.lookingAt() ? matcher.group() : "";
+        position += text.length();
+        return text;
+    }
+
+    private void skipBlockComments() {
+        int depth = 0;
+        while (position < sql.length() && (depth > 0 || sql.startsWith("/*", position))) {
             if (sql.startsWith("/*", position)) {
                 depth++;
                 position += 2;
@@ -250,8 +196,7 @@ final class ForbiddenSqlScanner {
             } else {
                 position++;
             }
-        } while (depth > 0 && position < sql.length());
-        return true;
+        }
     }
 
     /** Skips a quoted string or identifier, including doubled quotes. */
@@ -268,33 +213,5 @@ final class ForbiddenSqlScanner {
             }
         }
         position = sql.length();
-    }
-
-    private void skipDollarQuoted() {
-        int tag = position + 1;
-        if (tag < sql.length() && isWordStart(sql.charAt(tag))) {
-            while (tag < sql.length() && isWordPart(sql.charAt(tag)) && sql.charAt(tag) != '$') {
-                tag++;
-            }
-        }
-        if (tag >= sql.length() || sql.charAt(tag) != '$') {
-            position++; // A positional parameter such as $1.
-            return;
-        }
-        String delimiter = sql.substring(position, tag + 1);
-        int end = sql.indexOf(delimiter, tag + 1);
-        position = end < 0 ? sql.length() : end + delimiter.length();
-    }
-
-    private static boolean isBlank(char c) {
-        return c == ' ' || (c >= '\t' && c <= '\r');
-    }
-
-    private static boolean isWordStart(char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c >= 0x80;
-    }
-
-    private static boolean isWordPart(char c) {
-        return isWordStart(c) || (c >= '0' && c <= '9') || c == '$';
     }
 }
