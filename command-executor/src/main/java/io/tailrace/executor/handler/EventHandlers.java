@@ -11,10 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The registry of event handlers by subscription and pattern, with their interceptors and upcasters. Immutable. */
 public final class EventHandlers {
+
+    static final EventHandlers NONE = new EventHandlers(Map.of(), Upcasters.NONE, List.of());
 
     /** Keyed by subscription, then by pattern. */
     private final Map<String, Map<String, List<Ranged>>> bySubscription;
@@ -36,18 +38,13 @@ public final class EventHandlers {
         }
     }
 
-    private EventHandlers(Builder builder) {
-        Map<String, Map<String, List<Ranged>>> copy = new TreeMap<>();
-        builder.bySubscription.forEach((subscription, byPattern) -> {
-            Map<String, List<Ranged>> handlers = new HashMap<>();
-            byPattern.forEach((pattern, all) -> handlers.put(pattern, List.copyOf(all)));
-            copy.put(subscription, Map.copyOf(handlers));
-        });
-        this.bySubscription = Map.copyOf(copy);
-        this.upcasters = builder.upcasters.build();
-        this.interceptors = builder.interceptors.stream()
-                .sorted(Comparator.comparingInt(EventInterceptor::order))
-                .toList();
+    private EventHandlers(
+            Map<String, Map<String, List<Ranged>>> bySubscription,
+            Upcasters upcasters,
+            List<EventInterceptor> interceptors) {
+        this.bySubscription = Map.copyOf(bySubscription);
+        this.upcasters = upcasters;
+        this.interceptors = interceptors;
     }
 
     /** Returns the subscriptions that have at least one handler. */
@@ -101,83 +98,63 @@ public final class EventHandlers {
                 .orElseGet(() -> RoutePattern.matching(name, 1).contains(pattern));
     }
 
-    static final class Builder {
-
-        private final Map<String, Map<String, List<Ranged>>> bySubscription = new TreeMap<>();
-        private final Upcasters.Builder upcasters = new Upcasters.Builder();
-        private final List<EventInterceptor> interceptors = new ArrayList<>();
-
-        void add(EventHandler handler) {
-            String className = handler.getClass().getName();
-            String subscription = handler.subscription();
-            if (!Topics.isSubscriptionName(subscription)) {
-                throw new IllegalArgumentException(
-                        "%s declares '%s', which is not a valid subscription name".formatted(className, subscription));
-            }
-            Set<String> patterns = Set.copyOf(handler.events());
-            if (patterns.isEmpty()) {
-                throw new IllegalArgumentException(
-                        className + " handles no events; declare at least one event pattern");
-            }
-            Ranged versioned = new Ranged(handler.versions(), handler);
-            for (String pattern : patterns) {
-                validatePattern(pattern, versioned);
-                List<Ranged> registered = bySubscription
-                        .computeIfAbsent(subscription, key -> new HashMap<>())
-                        .computeIfAbsent(pattern, key -> new ArrayList<>());
-                for (Ranged other : registered) {
-                    if (other.overlaps(versioned)) {
-                        throw new IllegalArgumentException(
-                                "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
-                                        .formatted(
-                                                other.handler().getClass().getName(),
-                                                className,
-                                                pattern,
-                                                subscription));
-                    }
+    EventHandlers with(EventHandler handler) {
+        String className = handler.getClass().getName();
+        String subscription = handler.subscription();
+        if (!Topics.isSubscriptionName(subscription)) {
+            throw new IllegalArgumentException(
+                    "%s declares '%s', which is not a valid subscription name".formatted(className, subscription));
+        }
+        Set<String> patterns = Set.copyOf(handler.events());
+        if (patterns.isEmpty()) {
+            throw new IllegalArgumentException(className + " handles no events; declare at least one event pattern");
+        }
+        Ranged versioned = new Ranged(handler.versions(), handler);
+        Map<String, List<Ranged>> byPattern = new HashMap<>(bySubscription.getOrDefault(subscription, Map.of()));
+        for (String pattern : patterns) {
+            validatePattern(pattern, versioned);
+            List<Ranged> registered = new ArrayList<>(byPattern.getOrDefault(pattern, List.of()));
+            for (Ranged other : registered) {
+                if (other.overlaps(versioned)) {
+                    throw new IllegalArgumentException(
+                            "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
+                                    .formatted(other.handler().getClass().getName(), className, pattern, subscription));
                 }
-                registered.add(versioned);
             }
+            registered.add(versioned);
+            byPattern.put(pattern, registered);
         }
+        Map<String, Map<String, List<Ranged>>> all = new HashMap<>(bySubscription);
+        all.put(subscription, byPattern);
+        return new EventHandlers(all, upcasters, interceptors);
+    }
 
-        void add(EventInterceptor interceptor) {
-            interceptors.add(interceptor);
-        }
+    EventHandlers with(EventInterceptor interceptor) {
+        List<EventInterceptor> all = Stream.concat(interceptors.stream(), Stream.of(interceptor))
+                .sorted(Comparator.comparingInt(EventInterceptor::order))
+                .toList();
+        return new EventHandlers(bySubscription, upcasters, all);
+    }
 
-        void add(Upcaster upcaster) {
-            RowName name = RowName.event(upcaster.name()).match(valid -> valid, problem -> {
-                throw new IllegalArgumentException("%s declares the invalid name '%s': %s"
-                        .formatted(upcaster.getClass().getName(), upcaster.name(), problem));
-            });
-            upcasters.add(name, upcaster);
-        }
+    EventHandlers with(Upcaster upcaster) {
+        RowName name = RowName.event(upcaster.name()).match(valid -> valid, problem -> {
+            throw new IllegalArgumentException("%s declares the invalid name '%s': %s"
+                    .formatted(upcaster.getClass().getName(), upcaster.name(), problem));
+        });
+        return new EventHandlers(bySubscription, upcasters.with(name, upcaster), interceptors);
+    }
 
-        void addAll(EventHandlers others) {
-            others.bySubscription.forEach((subscription, byPattern) -> {
-                Map<String, List<Ranged>> target = bySubscription.computeIfAbsent(subscription, key -> new HashMap<>());
-                byPattern.forEach((pattern, all) -> target.computeIfAbsent(pattern, key -> new ArrayList<>())
-                        .addAll(all));
-            });
-            upcasters.addAll(others.upcasters);
-            interceptors.addAll(others.interceptors);
-        }
-
-        EventHandlers build() {
-            return new EventHandlers(this);
-        }
-
-        private static void validatePattern(String pattern, Ranged versioned) {
-            String className = versioned.handler().getClass().getName();
-            RoutePattern route = new RoutePattern(pattern);
-            route.validate().ifPresent(problem -> {
-                throw new IllegalArgumentException("%s handles '%s': %s".formatted(className, pattern, problem));
-            });
-            OptionalInt version = route.exactName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
-            if (version.isPresent() && versioned.versions().isPresent()) {
-                throw new IllegalArgumentException(
-                        "%s declares versions() and the versioned pattern '%s'; remove the version from the pattern"
-                                .formatted(className, pattern));
-            }
+    private static void validatePattern(String pattern, Ranged versioned) {
+        String className = versioned.handler().getClass().getName();
+        RoutePattern route = new RoutePattern(pattern);
+        route.validate().ifPresent(problem -> {
+            throw new IllegalArgumentException("%s handles '%s': %s".formatted(className, pattern, problem));
+        });
+        OptionalInt version = route.exactName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
+        if (version.isPresent() && versioned.versions().isPresent()) {
+            throw new IllegalArgumentException(
+                    "%s declares versions() and the versioned pattern '%s'; remove the version from the pattern"
+                            .formatted(className, pattern));
         }
     }
 }

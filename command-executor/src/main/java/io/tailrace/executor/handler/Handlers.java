@@ -35,11 +35,11 @@ public final class Handlers {
         this.byName = Map.copyOf(builder.byName);
         this.byBaseName = builder.byBaseName.entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, each -> List.copyOf(each.getValue())));
-        this.upcasters = builder.upcasters.build();
+        this.upcasters = builder.upcasters;
         this.interceptors = builder.interceptors.stream()
                 .sorted(Comparator.comparingInt(CommandInterceptor::order))
                 .toList();
-        this.events = builder.events.build();
+        this.events = builder.events;
         this.mapper = builder.mapper;
         this.transactions = builder.transactions;
     }
@@ -68,9 +68,9 @@ public final class Handlers {
         Builder builder = new Builder();
         builder.byName.putAll(byName);
         byBaseName.forEach((base, versioned) -> builder.byBaseName.put(base, new ArrayList<>(versioned)));
-        builder.upcasters.addAll(upcasters);
+        builder.upcasters = upcasters;
         builder.interceptors.addAll(interceptors);
-        builder.events.addAll(events);
+        builder.events = events;
         builder.mapper = mapper;
         builder.transactions = transactions;
         return builder;
@@ -145,9 +145,9 @@ public final class Handlers {
 
         private final Map<String, CommandHandler> byName = new HashMap<>();
         private final Map<String, List<Ranged>> byBaseName = new HashMap<>();
-        private final Upcasters.Builder upcasters = new Upcasters.Builder();
+        private Upcasters upcasters = Upcasters.NONE;
         private final List<CommandInterceptor> interceptors = new ArrayList<>();
-        private final EventHandlers.Builder events = new EventHandlers.Builder();
+        private EventHandlers events = EventHandlers.NONE;
         private @Nullable ObjectMapper mapper;
         private @Nullable Transactions transactions;
 
@@ -193,7 +193,7 @@ public final class Handlers {
          *     a handler in that subscription
          */
         public Builder add(EventHandler handler) {
-            events.add(handler);
+            events = events.with(handler);
             return this;
         }
 
@@ -205,7 +205,7 @@ public final class Handlers {
 
         /** Adds an event interceptor at the position given by {@link EventInterceptor#order}. */
         public Builder add(EventInterceptor interceptor) {
-            events.add(interceptor);
+            events = events.with(interceptor);
             return this;
         }
 
@@ -217,9 +217,9 @@ public final class Handlers {
          */
         public Builder add(Upcaster upcaster) {
             if (upcaster.isForEvents()) {
-                events.add(upcaster);
+                events = events.with(upcaster);
             } else {
-                upcasters.add(parseName(upcaster.name(), upcaster), upcaster);
+                upcasters = upcasters.with(parseName(upcaster.name(), upcaster), upcaster);
             }
             return this;
         }
