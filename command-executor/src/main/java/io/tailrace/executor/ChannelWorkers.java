@@ -4,23 +4,25 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.KeyedWorkerPool;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.reply.DeadLetterAckRecorder;
-import io.tailrace.executor.reply.ReplyProducer;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.ChannelHandlers;
+import io.tailrace.executor.run.CommandScrubber;
 import io.tailrace.executor.run.DatabaseMonitor;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.MissingGrants;
-import io.tailrace.executor.run.RowSecrets;
+import io.tailrace.executor.run.PeerExecutors;
+import io.tailrace.executor.run.RawPayloadLoader;
 import io.tailrace.executor.run.RowWorker;
 import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.WorkerContext;
@@ -49,7 +51,6 @@ final class ChannelWorkers implements AutoCloseable {
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
     private volatile @Nullable WorkerContext context;
-    private volatile @Nullable ReplyProducer replyWriter;
     private volatile @Nullable ExecutorConsumer startedConsumer;
 
     ChannelWorkers(TailraceConfig config, String name, ExecutorMetrics metrics) {
@@ -64,26 +65,38 @@ final class ChannelWorkers implements AutoCloseable {
      *
      * @throws io.tailrace.contract.StartRefused when the database lacks something that an operator must provide
      */
-    void open(RowTable table, ChannelHandlers channelHandlers, RowSecrets secrets, Clock clock) {
+    void open(RowTable table, Handlers registered, PeerExecutors peers, Clock clock) {
+        ChannelHandlers channelHandlers = new ChannelHandlers(name, registered);
         ExecutorConfig executor = config.executor();
-        Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
         HikariDataSource pool = closeOnStop(ExecutorPool.open(config, ExecutorPool.transactionLimit(executor)));
         DeadLetterAckRecorder ackRecorder = closeOnStop(new DeadLetterAckRecorder(pool, table));
-        ReplyProducer writer =
-                closeOnStop(new ReplyProducer(config, config.topicNames().retry(name), metrics, sessionTimeout));
-        replyWriter = writer;
+        ReplySender replies = closeOnStop(new ReplySender(config, name, ackRecorder, metrics));
         closeOnStop(watchdog);
         closeOnStop(queues);
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, table, queues, metrics));
         PauseTable pauseTable = new PauseTable(config.source().tables(), name);
-        String rows = name.equals(Topics.COMMANDS) ? "Commands" : "Events of " + name;
+        String rows = channelHandlers.isCommands() ? "Commands" : "Events of " + name;
         PauseManager pauses =
                 closeOnStop(new PauseManager(pool, pauseTable, channelHandlers::hasHandler, executor, metrics, rows));
-        RunSettings settings = new RunSettings(executor, secrets, clock, Math::random);
-        ReplySender replies = new ReplySender(writer, ackRecorder, metrics, sessionTimeout);
+        RawPayloadLoader payloads =
+                new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
+        Secrets secrets = config.redact().secrets();
+        RunSettings settings = new RunSettings(
+                executor, channelHandlers.isCommands() ? secrets::ofCommand : secrets::ofEvent, clock, Math::random);
         WorkerContext shared = new WorkerContext(
-                pool, table, channelHandlers, settings, database, pauses, replies, new MissingGrants(), metrics);
+                pool,
+                table,
+                channelHandlers,
+                peers,
+                payloads,
+                settings,
+                new CommandScrubber(config, channelHandlers, metrics),
+                database,
+                pauses,
+                replies,
+                new MissingGrants(),
+                metrics);
         context = shared;
         HandlerInvoker handlers = new HandlerInvoker(
                 watchdog,
@@ -100,8 +113,8 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     /** Joins the consumer group. */
-    void consume(TailraceConfig memberConfig, ConsumerSpec consumerSpec) {
-        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(memberConfig, consumerSpec, queues, metrics));
+    void consume(ConsumerSpec consumerSpec) {
+        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, queues, metrics));
         consumer.start();
         startedConsumer = consumer;
     }
@@ -139,10 +152,10 @@ final class ChannelWorkers implements AutoCloseable {
     public void close() {
         queues.stop();
         drain();
-        ReplyProducer writer = replyWriter;
-        if (writer != null) {
+        WorkerContext shared = context;
+        if (shared != null) {
             // Before the consumer closes, so that its last offset commit covers the acknowledged replies.
-            writer.close();
+            shared.replies().close();
         }
         for (AutoCloseable resource = resources.poll(); resource != null; resource = resources.poll()) {
             try {

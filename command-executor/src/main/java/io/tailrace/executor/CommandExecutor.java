@@ -17,6 +17,7 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.CommandTable;
@@ -24,19 +25,18 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.run.CommandChannelHandlers;
-import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.Webhooks;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,9 +64,9 @@ public final class CommandExecutor implements Part {
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final CountDownLatch kafkaChecked = new CountDownLatch(1);
 
-    /** Guarded by this, as are the other mutable fields. */
-    private @Nullable SubscriptionExecutors subscriptions;
+    private final List<SubscriptionExecutor> subscriptions = new CopyOnWriteArrayList<>();
 
+    /** Guarded by this, as are the other mutable fields. */
     private Handlers handlers;
 
     /** Subscriptions derive their topics from these routes. */
@@ -111,7 +111,7 @@ public final class CommandExecutor implements Part {
             try {
                 open();
             } catch (RuntimeException | Error e) {
-                workers.close();
+                closeChannels();
                 ownHealth = new Health(State.FAILED, String.valueOf(e.getMessage()));
                 throw e;
             }
@@ -130,27 +130,23 @@ public final class CommandExecutor implements Part {
         if (ownHealth.state() != State.READY) {
             return ownHealth;
         }
-        Health commands = workers.health();
-        SubscriptionExecutors events = subscriptions;
-        return commands.isReady() && events != null ? events.health() : commands;
+        return Stream.concat(Stream.of(workers.health()), subscriptions.stream().map(SubscriptionExecutor::health))
+                .filter(health -> !health.isReady())
+                .findFirst()
+                .orElse(ownHealth);
     }
 
     @Override
     public void close() {
         stopping.countDown();
         kafkaChecked.countDown();
-        SubscriptionExecutors events;
         synchronized (this) {
             if (ownHealth.state() == State.STOPPED) {
                 return;
             }
             ownHealth = new Health(State.STOPPED, "");
-            events = subscriptions;
         }
-        if (events != null) {
-            events.closeAsync();
-        }
-        workers.close();
+        closeChannels();
         if (workers.startedConsumer() != null) {
             CheckpointWriter.saveAtShutdown(config, CheckpointWriter.executorCheckpoints(config));
             LOG.info("Executor stopped: source={}", config.source().name());
@@ -161,14 +157,40 @@ public final class CommandExecutor implements Part {
         KafkaPropertiesValidator.requireValid(config.kafka());
         Duration limit = ExecutorPool.transactionLimit(config.executor());
         handlers = Webhooks.addTo(handlers, config.executor().webhooks(), clock);
-        SubscriptionExecutors events =
-                workers.closeOnStop(SubscriptionExecutors.of(config, () -> routes, handlers, registry, clock));
+        ExecutorChecks.requireConfigured(config, handlers);
         CommandTable table = new CommandTable(config.source().tables(), limit);
         PeerDiscovery sets = workers.closeOnStop(new PeerDiscovery(config, handlers, metrics));
-        workers.open(table, new CommandChannelHandlers(handlers, sets), new RowSecrets(config, metrics), clock);
-        events.open();
-        subscriptions = events;
+        workers.open(table, handlers, sets, clock);
+        config.subscriptions().forEach(this::openSubscription);
         Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(sets));
+    }
+
+    private void openSubscription(SubscriptionConfig subscription) {
+        if (!handlers.events().subscriptions().contains(subscription.name())) {
+            LOG.warn(
+                    "No handler is registered for subscription {}: its events wait for a process that has one",
+                    subscription.name());
+            return;
+        }
+        SubscriptionExecutor executor =
+                new SubscriptionExecutor(config, () -> routes, subscription, handlers, registry, clock);
+        subscriptions.add(executor);
+        executor.open();
+    }
+
+    /** Closes commands and subscriptions in parallel, so that their Kafka timeouts do not add up. */
+    private void closeChannels() {
+        List<Thread> closing = subscriptions.stream()
+                .map(each -> Daemons.start("tailrace-subscription-close", each::close))
+                .toList();
+        workers.close();
+        try {
+            for (Thread thread : closing) {
+                thread.join();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void prepareTopicsAndJoin(PeerDiscovery sets) {
@@ -190,7 +212,7 @@ public final class CommandExecutor implements Part {
                         .ensureOffsets(ExecutorConsumer.commandTopics(config));
                 Topics topics = config.topicNames();
                 int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-                joinGroup(sets, ConsumerSpec.ofCommands(config, generation));
+                joinGroup(sets, ConsumerSpec.ofCommands(config, generation, sets.clientIdSuffix()));
                 return;
             } catch (StartRefused e) {
                 failStart(String.valueOf(e.getMessage()));
@@ -226,12 +248,9 @@ public final class CommandExecutor implements Part {
                     .start();
         }
         workers.closeOnStop(new CheckpointWriter(config));
-        workers.consume(sets.memberConfig(), consumerSpec);
+        workers.consume(consumerSpec);
         sets.start();
-        SubscriptionExecutors events = subscriptions;
-        if (events != null) {
-            events.startConsuming();
-        }
+        subscriptions.forEach(SubscriptionExecutor::startConsuming);
         ownHealth = new Health(State.READY, "");
     }
 

@@ -20,7 +20,22 @@ public final class ExecutorChecks {
         List<Runnable> checks = new ArrayList<>();
         new TreeMap<>(config.executor().webhooks())
                 .forEach((name, webhook) -> checks.add(() -> Webhooks.addTo(handlers, Map.of(name, webhook), clock)));
-        checks.add(() -> SubscriptionExecutors.requireConfigured(config, handlers));
+        checks.add(() -> requireConfigured(config, handlers));
         return checks;
+    }
+
+    /** Refuses a handler that names an unconfigured subscription and so would never be called. */
+    static void requireConfigured(TailraceConfig config, Handlers handlers) {
+        List<String> configured = config.subscriptionNames();
+        List<String> unknown = handlers.events().subscriptions().stream()
+                .filter(name -> !configured.contains(name))
+                .sorted()
+                .map(name ->
+                        "a handler is registered for subscription %s, which is not configured: add subscriptions.%s.events"
+                                .formatted(name, name))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new StartRefused(unknown);
+        }
     }
 }

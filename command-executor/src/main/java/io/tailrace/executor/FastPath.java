@@ -16,10 +16,9 @@ import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.FastPathMetrics;
-import io.tailrace.executor.run.EventChannelHandlers;
+import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
@@ -64,7 +63,7 @@ public final class FastPath implements AutoCloseable {
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
     private final SingleRowRunner runner;
-    private final EventChannelHandlers channelHandlers;
+    private final ChannelHandlers channelHandlers;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final FastPathMetrics metrics;
 
@@ -129,10 +128,7 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
-        this.channelHandlers = new EventChannelHandlers(subscription, handlers, claim -> {
-            throw new IllegalStateException("an event read from the outbox cannot have an omitted payload: "
-                    + claim.request().id());
-        });
+        this.channelHandlers = new ChannelHandlers(subscription, handlers);
         this.runner = new SingleRowRunner(
                 new InboxTable(subscription, config.source().tables(), ExecutorPool.transactionLimit(executor)),
                 channelHandlers,
@@ -143,7 +139,7 @@ public final class FastPath implements AutoCloseable {
                         timeout,
                         channelHandlers,
                         metrics::recordDuration),
-                new RunSettings(executor, RowSecrets.ofEvents(config), clock, () -> 0.5),
+                new RunSettings(executor, config.redact().secrets()::ofEvent, clock, () -> 0.5),
                 Connection::commit);
     }
 
@@ -317,19 +313,15 @@ public final class FastPath implements AutoCloseable {
                 });
             }
         } finally {
-            cleanUpQuietly(connection::close);
+            cleanUpQuietly(connection);
         }
     }
 
-    private interface Cleanup {
-        void run() throws SQLException;
-    }
-
     /** A cleanup failure must not change a committed result. The data source detects broken connections itself. */
-    private static void cleanUpQuietly(Cleanup step) {
+    private static void cleanUpQuietly(AutoCloseable step) {
         try {
-            step.run();
-        } catch (SQLException e) {
+            step.close();
+        } catch (Exception e) {
             LOG.debug("Failed to reset or close a borrowed connection", e);
         }
     }

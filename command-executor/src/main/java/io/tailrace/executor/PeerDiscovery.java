@@ -3,7 +3,6 @@ package io.tailrace.executor;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.Daemons;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.executor.consumer.DueRecord;
@@ -14,7 +13,6 @@ import io.tailrace.executor.run.PeerExecutors;
 import java.lang.annotation.Target;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,10 +21,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
@@ -57,9 +53,6 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
 
     private static final int TIMEOUT_MILLIS = 10_000;
 
-    /** Two clients of one process must not have the same name. */
-    private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
-
     private final TailraceConfig config;
     private final String ownDigest;
     private final ScheduledThreadPoolExecutor timer;
@@ -77,15 +70,9 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
         metrics.registerHandlerSets(() -> handlerSetCount);
     }
 
-    /** Returns the configuration with a {@code client.id} that advertises this executor's handlers. */
-    TailraceConfig memberConfig() {
-        Map<String, String> properties = new HashMap<>(config.kafka().properties());
-        properties.putIfAbsent(
-                CommonClientConfigs.CLIENT_ID_CONFIG,
-                "consumer-" + ExecutorConsumer.commandGroup(config) + "-" + CLIENT_SEQUENCE.incrementAndGet()
-                        + DIGEST_PREFIX + ownDigest);
-        return config.with(new KafkaConfig(
-                config.kafka().bootstrapServers(), properties, config.kafka().fromFiles()));
+    /** Advertises this executor's handlers. */
+    String clientIdSuffix() {
+        return DIGEST_PREFIX + ownDigest;
     }
 
     void start() {

@@ -25,9 +25,7 @@ import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.run.EventChannelHandlers;
-import io.tailrace.executor.run.RawPayloadLoader;
-import io.tailrace.executor.run.RowSecrets;
+import io.tailrace.executor.run.PeerExecutors;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,13 +117,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     synchronized void open() {
         Duration limit = ExecutorPool.transactionLimit(config.executor());
         InboxTable table = new InboxTable(subscription.name(), config.source().tables(), limit);
-        RawPayloadLoader raw =
-                new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
-        workers.open(
-                table,
-                new EventChannelHandlers(subscription.name(), handlers, raw::read),
-                RowSecrets.ofEvents(config),
-                clock);
+        workers.open(table, handlers, PeerExecutors.NONE, clock);
     }
 
     /** Starts discovering and consuming the subscription's topics in the background. */
@@ -280,13 +272,13 @@ final class SubscriptionExecutor implements AutoCloseable {
                 subscription,
                 () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics,
                 topicIdHashes,
-                patterns.newClientId());
+                patterns.clientIdSuffix());
     }
 
     private synchronized void consume(List<String> initialized) {
         topics = List.copyOf(initialized);
         if (workers.startedConsumer() == null && stopping.getCount() > 0) {
-            workers.consume(config, consumerSpec());
+            workers.consume(consumerSpec());
         }
     }
 

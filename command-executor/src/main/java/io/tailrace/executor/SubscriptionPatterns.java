@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
@@ -41,7 +40,6 @@ final class SubscriptionPatterns {
 
     private static final String DIGEST_PREFIX = "-patterns-";
     private static final String LAST_START = "last-start";
-    private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
 
     private final OperationsTopic operations;
     private final String group;
@@ -69,8 +67,8 @@ final class SubscriptionPatterns {
         return group;
     }
 
-    String newClientId() {
-        return "consumer-" + group + "-" + CLIENT_SEQUENCE.incrementAndGet() + DIGEST_PREFIX + digest;
+    String clientIdSuffix() {
+        return DIGEST_PREFIX + digest;
     }
 
     /** Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped. */

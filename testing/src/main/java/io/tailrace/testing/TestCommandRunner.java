@@ -4,17 +4,18 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.Place;
+import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.run.CommandChannelHandlers;
+import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.RowSecrets;
 import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
@@ -113,17 +114,13 @@ final class TestCommandRunner {
         String database = Objects.requireNonNullElse(connection.getCatalog(), "test");
         // Only the database and table names are used; no connection is opened.
         SourceConfig source = new SourceConfig("localhost", 5432, database, "test", Secret.of(""), "disable", tables);
+        ChannelHandlers commands = new ChannelHandlers(Topics.COMMANDS, handlers);
         return new SingleRowRunner(
                 new CommandTable(tables, TRANSACTION_TIMEOUT),
-                new CommandChannelHandlers(handlers),
+                commands,
                 new HandlerInvoker(
-                        guard,
-                        source,
-                        OutboxMode.TABLE,
-                        executor.handlerTimeout(),
-                        new CommandChannelHandlers(handlers),
-                        (name, time) -> {}),
-                new RunSettings(executor, RowSecrets.none(tables), clock, () -> NO_JITTER),
+                        guard, source, OutboxMode.TABLE, executor.handlerTimeout(), commands, (name, time) -> {}),
+                new RunSettings(executor, name -> SecretPaths.NONE, clock, () -> NO_JITTER),
                 DeferredConstraints::check);
     }
 

@@ -4,7 +4,6 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
 import java.sql.Connection;
@@ -14,13 +13,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Locks commands in the {@code internal_command} table and writes their outcomes. Immutable. */
 public final class CommandTable extends RowTable {
 
     private final String claimSql;
-    private final CommandLeases external;
 
     /** @param limit the server ends a claim's transaction after this time */
     public CommandTable(TableNames names, Duration limit) {
@@ -32,7 +29,6 @@ public final class CommandTable extends RowTable {
                 names.qualified("complete_command") + "(?,?,?)",
                 limit);
         this.claimSql = select("claim_command", 8) + "; " + SAVEPOINT;
-        this.external = new CommandLeases(this);
     }
 
     @Override
@@ -75,38 +71,6 @@ public final class CommandTable extends RowTable {
     }
 
     @Override
-    public Optional<Stamp> stampWaiting(
-            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
-            throws SQLException {
-        return stamp(
-                connection,
-                "stamp_waiting",
-                claim,
-                attemptsUsed,
-                retryTime.waitMillis(),
-                retryTime.epochMillis(),
-                Sql.text(error));
-    }
-
-    @Override
-    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
-            throws SQLException {
-        return stamp(connection, "stamp_held", claim, name, Sql.text(error));
-    }
-
-    @Override
-    public Optional<Stamp> stampDead(
-            Connection connection,
-            Claim claim,
-            int attemptsUsed,
-            Reason reason,
-            @Nullable String error,
-            boolean stopsKey)
-            throws SQLException {
-        return stamp(connection, "stamp_dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
-    }
-
-    @Override
     public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
             throws SQLException {
         if (queued.isEmpty()) {
@@ -131,12 +95,12 @@ public final class CommandTable extends RowTable {
 
     @Override
     public CommandLeases leases() {
-        return external;
+        return new CommandLeases(this);
     }
 
-    private Optional<Stamp> stamp(Connection connection, String function, Claim claim, Object... values)
-            throws SQLException {
-        return stamp(connection, function, List.of(claim.id()), claim, values);
+    @Override
+    Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values) throws SQLException {
+        return callStamp(connection, "stamp_" + state, List.of(claim.id()), claim, values);
     }
 
     static ClaimedRow readCommand(ResultSet row, ClaimedRow.Progress progress) throws SQLException {

@@ -1,7 +1,6 @@
 package io.tailrace.executor.claim;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,7 +12,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Locks the inbox rows of one subscription and writes their outcomes. An event gets its row with its first stamp.
@@ -83,38 +81,6 @@ public final class InboxTable extends RowTable {
     }
 
     @Override
-    public Optional<Stamp> stampWaiting(
-            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
-            throws SQLException {
-        return stamp(
-                connection,
-                "stamp_delivery_waiting",
-                claim,
-                attemptsUsed,
-                retryTime.waitMillis(),
-                retryTime.epochMillis(),
-                Sql.text(error));
-    }
-
-    @Override
-    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
-            throws SQLException {
-        return stamp(connection, "stamp_delivery_held", claim, name, Sql.text(error));
-    }
-
-    @Override
-    public Optional<Stamp> stampDead(
-            Connection connection,
-            Claim claim,
-            int attemptsUsed,
-            Reason reason,
-            @Nullable String error,
-            boolean stopsKey)
-            throws SQLException {
-        return stamp(connection, "stamp_delivery_dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
-    }
-
-    @Override
     public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
             throws SQLException {
         if (queued.isEmpty()) {
@@ -148,10 +114,10 @@ public final class InboxTable extends RowTable {
                 connection.createArrayOf("integer", revisions.toArray()));
     }
 
-    private Optional<Stamp> stamp(Connection connection, String function, Claim claim, Object... values)
-            throws SQLException {
+    @Override
+    Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values) throws SQLException {
         Sql.run(connection, select("open_delivery", 8), rowParameters(claim.request()));
-        return stamp(connection, function, List.of(channel, claim.id()), claim, values);
+        return callStamp(connection, "stamp_delivery_" + state, List.of(channel, claim.id()), claim, values);
     }
 
     /** The parameters of the functions that insert an inbox row. */

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,14 +99,11 @@ public final class PauseTable {
     }
 
     private Map<String, PauseEntry> read(Connection connection, String from, Object... parameters) throws SQLException {
-        return Sql.list(connection, select + from, PauseTable::readPause, parameters).stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        return Sql.map(connection, select + from, String.class, PauseTable::readPause, parameters);
     }
 
-    private static Map.Entry<String, PauseEntry> readPause(ResultSet row) throws SQLException {
-        PauseKind kind = PauseKind.of(row.getString("kind"));
-        return Map.entry(
-                row.getString("name"),
-                new PauseEntry(kind, row.getObject("probe", UUID.class), row.getBoolean("probe_due")));
+    private static PauseEntry readPause(ResultSet row) throws SQLException {
+        return new PauseEntry(
+                PauseKind.of(row.getString("kind")), row.getObject("probe", UUID.class), row.getBoolean("probe_due"));
     }
 }

@@ -142,26 +142,43 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      * @param error for {@code last_error}; null keeps the previous one
      * @return empty when the claim is lost
      */
-    public abstract Optional<Stamp> stampWaiting(
+    public Optional<Stamp> stampWaiting(
             Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
-            throws SQLException;
+            throws SQLException {
+        return stamp(
+                connection,
+                "waiting",
+                claim,
+                attemptsUsed,
+                retryTime.waitMillis(),
+                retryTime.epochMillis(),
+                Sql.text(error));
+    }
 
     /** Stamps the row as waiting until its paused name is resumed; otherwise like {@link #stampWaiting}. */
-    public abstract Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
-            throws SQLException;
+    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
+            throws SQLException {
+        return stamp(connection, "held", claim, name, Sql.text(error));
+    }
 
     /**
      * Stamps the row as dead; otherwise like {@link #stampWaiting}.
      *
      * @param stopsKey later rows of its key wait for an operator
      */
-    public abstract Optional<Stamp> stampDead(
+    public Optional<Stamp> stampDead(
             Connection connection,
             Claim claim,
             int attemptsUsed,
             Reason reason,
             @Nullable String error,
             boolean stopsKey)
+            throws SQLException {
+        return stamp(connection, "dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
+    }
+
+    /** Calls this table's function for a state, such as {@code stamp_waiting} or {@code stamp_delivery_waiting}. */
+    abstract Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values)
             throws SQLException;
 
     /**
@@ -233,7 +250,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     }
 
     /** Calls a stamp function with the row's identity, the claim's fence and the values. */
-    final Optional<Stamp> stamp(
+    final Optional<Stamp> callStamp(
             Connection connection, String function, List<Object> identity, Claim claim, Object... values)
             throws SQLException {
         ClaimRequest request = claim.request();

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Consumer thread only.
  */
-final class AssignedPartitions {
+final class AssignedPartitions implements ConsumerRebalanceListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(AssignedPartitions.class);
 
@@ -45,7 +46,8 @@ final class AssignedPartitions {
 
     private final KeyedWorkerPool queues;
     private final ExecutorMetrics metrics;
-    private final Duration commitTimeout;
+    private final KafkaConsumer<?, ?> consumer;
+    private final Runnable onAssigned;
     private final StartOffsets startOffsets;
     private long nextCheckNanos = System.nanoTime();
 
@@ -56,13 +58,17 @@ final class AssignedPartitions {
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private int maxMetadataChars = OffsetMetadata.MAX_CHARS;
 
-    /** @param commitTimeout timeout of synchronous commits */
     AssignedPartitions(
-            KeyedWorkerPool queues, ExecutorMetrics metrics, Duration commitTimeout, StartOffsets startOffsets) {
+            KafkaConsumer<?, ?> consumer,
+            KeyedWorkerPool queues,
+            ExecutorMetrics metrics,
+            StartOffsets startOffsets,
+            Runnable onAssigned) {
+        this.consumer = consumer;
         this.startOffsets = startOffsets;
         this.queues = queues;
         this.metrics = metrics;
-        this.commitTimeout = commitTimeout;
+        this.onAssigned = onAssigned;
     }
 
     Collection<PartitionAssignment> activeAssignments() {
@@ -80,7 +86,9 @@ final class AssignedPartitions {
     }
 
     /** Pauses newly assigned partitions until they are activated. */
-    void onAssigned(KafkaConsumer<?, ?> consumer, Collection<TopicPartition> partitions) {
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+        onAssigned.run();
         pending.addAll(partitions);
         consumer.pause(partitions);
         // A placeholder position: without one, poll fails for a partition that has no committed offset yet.
@@ -89,7 +97,7 @@ final class AssignedPartitions {
     }
 
     /** Marks readable pending partitions as owned and resumes them. During a rebalance this is left to a later call. */
-    void activate(KafkaConsumer<?, ?> consumer) {
+    void activate() {
         if (pending.isEmpty() || System.nanoTime() - nextCheckNanos < 0) {
             return;
         }
@@ -101,7 +109,7 @@ final class AssignedPartitions {
                 metadataByPartition.put(partition, metadata);
                 ownedOffsets.put(partition, toCommit(partition, metadata.owned(true)));
             });
-            consumer.commitSync(ownedOffsets, commitTimeout);
+            consumer.commitSync(ownedOffsets, ExecutorConsumer.KAFKA_CALL_TIMEOUT);
         } catch (RetriableException | RebalanceInProgressException | CommitFailedException e) {
             LOG.debug("Could not activate partitions {}; retrying", pending, e);
             return;
@@ -109,13 +117,13 @@ final class AssignedPartitions {
             shrinkMetadata();
             return;
         }
-        metadataByPartition.forEach((partition, metadata) -> activate(consumer, partition, metadata));
+        metadataByPartition.forEach((partition, metadata) -> activate(partition, metadata));
         committed.putAll(ownedOffsets);
         nextCheckNanos = System.nanoTime() + RECHECK_INTERVAL.toNanos();
         metrics.setAssignedPartitions(active.size());
     }
 
-    private void activate(KafkaConsumer<?, ?> consumer, TopicPartition partition, OffsetMetadata metadata) {
+    private void activate(TopicPartition partition, OffsetMetadata metadata) {
         PartitionAssignment assignment = new PartitionAssignment(
                 partition, new OffsetTracker(metadata, QueueMemoryBudget.PROCESS_WIDE::bytesPerPartition));
         if (active.put(partition, assignment) == null) {
@@ -135,7 +143,7 @@ final class AssignedPartitions {
     }
 
     /** Commits the offsets and metadata that have changed. */
-    void commitAsync(KafkaConsumer<?, ?> consumer) {
+    void commitAsync() {
         Map<TopicPartition, OffsetAndMetadata> changed = changedOffsets(active.keySet(), true);
         if (changed.isEmpty()) {
             return;
@@ -154,10 +162,10 @@ final class AssignedPartitions {
     }
 
     /** Releases all partitions with a final commit. May poll, so it must not be called from a consumer callback. */
-    void releaseAll(KafkaConsumer<?, ?> consumer) {
+    void releaseAll() {
         Map<TopicPartition, OffsetAndMetadata> finalOffsets = deactivate(Set.copyOf(active.keySet()));
-        long deadline = System.nanoTime() + commitTimeout.toNanos();
-        while (!finalOffsets.isEmpty() && !tryFinalCommit(consumer, finalOffsets, System.nanoTime() - deadline < 0)) {
+        long deadline = System.nanoTime() + ExecutorConsumer.KAFKA_CALL_TIMEOUT.toNanos();
+        while (!finalOffsets.isEmpty() && !tryFinalCommit(finalOffsets, System.nanoTime() - deadline < 0)) {
             // After a rebalance, commit only the partitions that are still assigned.
             finalOffsets.keySet().retainAll(consumer.assignment());
         }
@@ -167,11 +175,10 @@ final class AssignedPartitions {
      * Returns false if a rebalance prevented the commit and the caller should retry. Polls once to advance that
      * rebalance.
      */
-    private boolean tryFinalCommit(
-            KafkaConsumer<?, ?> consumer, Map<TopicPartition, OffsetAndMetadata> finalOffsets, boolean mayRetry) {
+    private boolean tryFinalCommit(Map<TopicPartition, OffsetAndMetadata> finalOffsets, boolean mayRetry) {
         try {
             try {
-                consumer.commitSync(finalOffsets, commitTimeout);
+                consumer.commitSync(finalOffsets, ExecutorConsumer.KAFKA_CALL_TIMEOUT);
                 return true;
             } catch (RebalanceInProgressException e) {
                 if (!mayRetry) {
@@ -182,33 +189,27 @@ final class AssignedPartitions {
                 return false;
             }
         } catch (KafkaException error) {
-            logCommitFailure(finalOffsets, error);
+            LOG.warn(
+                    "Final offset commit failed for partitions {}; the executor that takes"
+                            + " them over rereads rows and runs the first ones one at a time",
+                    finalOffsets.keySet(),
+                    error);
             return true;
         }
     }
 
-    /**
-     * Releases revoked or lost partitions.
-     *
-     * @param stillOwned false if another member may own them already; nothing is committed then
-     */
-    void release(KafkaConsumer<?, ?> consumer, Collection<TopicPartition> partitions, boolean stillOwned) {
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
         Map<TopicPartition, OffsetAndMetadata> finalOffsets = deactivate(partitions);
-        if (stillOwned && !finalOffsets.isEmpty()) {
-            try {
-                consumer.commitSync(finalOffsets, commitTimeout);
-            } catch (KafkaException error) {
-                logCommitFailure(finalOffsets, error);
-            }
+        if (!finalOffsets.isEmpty()) {
+            tryFinalCommit(finalOffsets, false);
         }
     }
 
-    private static void logCommitFailure(Map<TopicPartition, OffsetAndMetadata> finalOffsets, KafkaException error) {
-        LOG.warn(
-                "Final offset commit failed for partitions {}; the executor that takes"
-                        + " them over rereads rows and runs the first ones one at a time",
-                finalOffsets.keySet(),
-                error);
+    /** Commits nothing, because another member may own the partitions already. */
+    @Override
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+        deactivate(partitions);
     }
 
     /** Drops the queued rows of these partitions and returns their final offsets. */

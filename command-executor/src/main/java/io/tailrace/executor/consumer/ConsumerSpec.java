@@ -4,7 +4,7 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -13,40 +13,29 @@ import java.util.function.Supplier;
  * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
  * Immutable, apart from the live views of topics and topic ids.
  */
-public final class ConsumerSpec {
+public record ConsumerSpec(
+        String group,
+        Supplier<List<String>> topics,
+        DueRecordDecoder decoder,
+        Map<String, String> topicIdHashes,
+        String clientIdSuffix) {
 
-    private final String group;
-    private final Supplier<List<String>> topics;
-    private final DueRecordDecoder decoder;
-    private final Optional<String> clientId;
-    private final Map<String, String> topicIdHashes;
-
-    private ConsumerSpec(
-            String group,
-            Supplier<List<String>> topics,
-            DueRecordDecoder decoder,
-            Map<String, String> topicIdHashes,
-            Optional<String> clientId) {
-        this.topicIdHashes = topicIdHashes;
-        this.clientId = clientId;
-        this.group = group;
-        this.topics = topics;
-        this.decoder = decoder;
-    }
+    /** Two clients of one process must not have the same name. */
+    private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
 
     /**
      * Returns the settings for consuming due commands.
      *
      * @param generation of the commands topic, see {@link io.tailrace.broker.TopicGeneration}
      */
-    public static ConsumerSpec ofCommands(TailraceConfig config, int generation) {
+    public static ConsumerSpec ofCommands(TailraceConfig config, int generation, String clientIdSuffix) {
         List<String> topics = ExecutorConsumer.commandTopics(config);
         return new ConsumerSpec(
                 ExecutorConsumer.commandGroup(config),
                 () -> topics,
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
                 Map.of(),
-                Optional.empty());
+                clientIdSuffix);
     }
 
     /**
@@ -60,7 +49,7 @@ public final class ConsumerSpec {
             SubscriptionConfig subscription,
             Supplier<List<String>> topics,
             Map<String, String> topicIdHashes,
-            String clientId) {
+            String clientIdSuffix) {
         return new ConsumerSpec(
                 config.namespace()
                         .executorGroup(subscription.name(), config.source().name()),
@@ -71,26 +60,10 @@ public final class ConsumerSpec {
                         config.ceSource(),
                         config.topics().partitions()),
                 topicIdHashes,
-                Optional.of(clientId));
+                clientIdSuffix);
     }
 
-    public String group() {
-        return group;
-    }
-
-    List<String> topics() {
-        return topics.get();
-    }
-
-    Map<String, String> topicIdHashes() {
-        return topicIdHashes;
-    }
-
-    Optional<String> clientId() {
-        return clientId;
-    }
-
-    DueRecordDecoder decoder() {
-        return decoder;
+    String newClientId() {
+        return "consumer-" + group + "-" + CLIENT_SEQUENCE.incrementAndGet() + clientIdSuffix;
     }
 }

@@ -12,9 +12,9 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.RawMetadata;
-import io.tailrace.executor.claim.EventHeaders;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -124,7 +124,7 @@ final class EventDecoder implements DueRecordDecoder {
                 value == null ? null : Bytes.of(value),
                 isIncomplete(headers),
                 headers.text(HeaderName.CONTENT_TYPE).orElse(JSON_TYPE),
-                EventHeaders.toJson(headers),
+                CustomHeaders.toJson(headers),
                 headers.origin(),
                 raw,
                 isReplay(headers));

@@ -14,7 +14,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +23,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
@@ -56,7 +54,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
 
     /** For blocking Kafka calls, including the final commit and leaving the group. */
-    private static final Duration KAFKA_CALL_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration KAFKA_CALL_TIMEOUT = Duration.ofSeconds(2);
 
     /** The coordinator counts as unreachable after this time or three missed heartbeats, whichever is longer. */
     private static final Duration MIN_HEARTBEAT_TIMEOUT = Duration.ofSeconds(5);
@@ -82,8 +80,6 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final ConsumerSpec spec;
 
     private final ConsumerHealth state = new ConsumerHealth();
-    private final AssignedPartitions partitions;
-    private final StartOffsets startOffsets;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread = Daemons.thread("tailrace-executor-intake", this::run);
     private final InitialOffsetCommitter initialOffsets = new InitialOffsetCommitter();
@@ -99,8 +95,6 @@ public final class ExecutorConsumer implements AutoCloseable {
         this.spec = spec;
         this.queues = queues;
         this.metrics = metrics;
-        this.startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
-        this.partitions = new AssignedPartitions(queues, metrics, KAFKA_CALL_TIMEOUT, startOffsets);
         Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
         this.heartbeatTimeout = threeMissed.compareTo(MIN_HEARTBEAT_TIMEOUT) > 0 ? threeMissed : MIN_HEARTBEAT_TIMEOUT;
     }
@@ -172,20 +166,21 @@ public final class ExecutorConsumer implements AutoCloseable {
         while (!isStopping()) {
             try {
                 KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
+                StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
+                AssignedPartitions partitions = new AssignedPartitions(
+                        consumer, queues, metrics, startOffsets, () -> lastContactNanos = System.nanoTime());
                 try {
-                    RebalanceListener rebalance = new RebalanceListener(consumer);
                     List<String> topics = List.of();
-                    startOffsets.reset();
                     while (!isStopping() && !startOffsets.isOutdated()) {
-                        List<String> currentTopics = spec.topics();
+                        List<String> currentTopics = spec.topics().get();
                         if (!currentTopics.equals(topics)) {
-                            consumer.subscribe(currentTopics, rebalance);
+                            consumer.subscribe(currentTopics, partitions);
                             topics = currentTopics;
                         }
-                        pollOnce(consumer);
+                        pollOnce(consumer, partitions, startOffsets);
                     }
                 } finally {
-                    partitions.releaseAll(consumer);
+                    partitions.releaseAll();
                     // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
                     consumer.close(CloseOptions.timeout(KAFKA_CALL_TIMEOUT));
                 }
@@ -219,11 +214,12 @@ public final class ExecutorConsumer implements AutoCloseable {
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);
         settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MILLIS);
-        spec.clientId().ifPresent(id -> settings.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, id));
+        settings.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, spec.newClientId());
         return settings;
     }
 
-    private void pollOnce(KafkaConsumer<byte[], byte[]> consumer) {
+    private void pollOnce(
+            KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions, StartOffsets startOffsets) {
         ConsumerRecords<byte[], byte[]> records;
         try {
             records = consumer.poll(POLL_TIMEOUT);
@@ -237,7 +233,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             return;
         }
         initialOffsets.commitPending(consumer, KAFKA_CALL_TIMEOUT);
-        partitions.activate(consumer);
+        partitions.activate();
         for (TopicPartition partition : records.partitions()) {
             enqueue(partitions.get(partition), records.records(partition));
         }
@@ -247,10 +243,10 @@ public final class ExecutorConsumer implements AutoCloseable {
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
             assignment.offsetTracker().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
         }
-        applyBackpressure(consumer);
+        applyBackpressure(consumer, partitions);
         if (System.nanoTime() - nextCommit >= 0) {
-            partitions.commitAsync(consumer);
-            updateHealthAndMetrics(consumer);
+            partitions.commitAsync();
+            updateHealthAndMetrics(consumer, partitions);
             nextCommit = System.nanoTime() + COMMIT_INTERVAL.toNanos();
         }
     }
@@ -259,7 +255,7 @@ public final class ExecutorConsumer implements AutoCloseable {
      * A member without partitions is also ready. Missing heartbeat responses are the only sign that the broker is
      * unreachable.
      */
-    private void updateHealthAndMetrics(KafkaConsumer<byte[], byte[]> consumer) {
+    private void updateHealthAndMetrics(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {
         metrics.oldestUnfinishedNanos(partitions.activeAssignments().stream()
                 .map(PartitionAssignment::oldestUnsettledNanos)
                 .filter(OptionalLong::isPresent)
@@ -315,7 +311,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     }
 
     /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
-    private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer) {
+    private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {
         boolean workersPaused = queues.isPaused();
         Set<TopicPartition> paused = consumer.paused();
         List<TopicPartition> toPause = new ArrayList<>();
@@ -345,31 +341,6 @@ public final class ExecutorConsumer implements AutoCloseable {
             stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    private final class RebalanceListener implements ConsumerRebalanceListener {
-
-        private final KafkaConsumer<byte[], byte[]> consumer;
-
-        private RebalanceListener(KafkaConsumer<byte[], byte[]> consumer) {
-            this.consumer = consumer;
-        }
-
-        @Override
-        public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
-            partitions.onAssigned(consumer, assigned);
-            lastContactNanos = System.nanoTime();
-        }
-
-        @Override
-        public void onPartitionsRevoked(Collection<TopicPartition> revoked) {
-            partitions.release(consumer, revoked, true);
-        }
-
-        @Override
-        public void onPartitionsLost(Collection<TopicPartition> lost) {
-            partitions.release(consumer, lost, false);
         }
     }
 }

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * The queued rows of one ordering key in one partition, oldest first.
  *
  * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyedWorkerPool} guards it with
- * its lock; the methods for workers take that lock themselves.
+ * its lock; the public methods take that lock themselves. A worker may call them until
+ * {@link QueueProcessor#run} returns.
  */
-final class KeyQueue implements QueueProcessor.QueueView {
+public final class KeyQueue {
 
     private final Id id;
     private final KeyedWorkerPool owner;
@@ -72,12 +73,11 @@ final class KeyQueue implements QueueProcessor.QueueView {
         return id.assignment();
     }
 
-    @Override
     public RowTask head() {
         return Objects.requireNonNull(current, "no worker has this queue");
     }
 
-    @Override
+    /** Returns the tasks after the head, in order; empty for an unkeyed row. */
     public List<RowTask> following(int limit) {
         synchronized (owner) {
             if (id.assignment().isRevoked()) {
@@ -87,7 +87,10 @@ final class KeyQueue implements QueueProcessor.QueueView {
         }
     }
 
-    @Override
+    /**
+     * Returns the leading eligible tasks of this queue, then of ready queues that no idle worker could take. The worker has
+     * those queues too until it returns, and its outcome may finish their tasks.
+     */
     public List<RowTask> collect(int limit, Predicate<RowTask> eligible) {
         return owner.collect(this, limit, eligible);
     }
@@ -96,7 +99,7 @@ final class KeyQueue implements QueueProcessor.QueueView {
         return tasks.stream().limit(limit).takeWhile(eligible).toList();
     }
 
-    @Override
+    /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
     public boolean canContinue() {
         return owner.canContinue(assignment());
     }

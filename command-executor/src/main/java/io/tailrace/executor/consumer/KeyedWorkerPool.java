@@ -208,7 +208,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return !paused && isActive(assignment);
     }
 
-    /** See {@link QueueProcessor.QueueView#collect}. */
+    /** See {@link KeyQueue#collect}. */
     synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
         int spare = Math.min(limit, readyQueues.size() - (workers.size() - running));
@@ -261,7 +261,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
             queue.release(finished);
             if (isActive(queue.assignment())) {
                 onRunFinished(queue, head);
-                requeue(queue, outcome.retryAfter().orElse(Duration.ZERO));
+                requeue(queue, outcome.retryAfter());
                 return take();
             }
         }

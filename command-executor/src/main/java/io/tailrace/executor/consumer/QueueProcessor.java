@@ -2,8 +2,6 @@ package io.tailrace.executor.consumer;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * Processes the rows at the front of a key's queue; {@code RowWorker} implements it. Workers call it concurrently for
@@ -15,7 +13,7 @@ public interface QueueProcessor {
      * Processes the head, and optionally rows after it. An exception indicates a bug; the head is then retried after a
      * delay.
      */
-    Outcome run(QueueView queue);
+    Outcome run(KeyQueue queue);
 
     /**
      * Cleans up tasks with an attachment that are dropped on revocation or shutdown. No worker has them during the
@@ -23,38 +21,20 @@ public interface QueueProcessor {
      */
     default void onDropped(List<RowTask> tasks) {}
 
-    /** A worker's exclusive view of one key's queue, valid until {@link QueueProcessor#run} returns. */
-    interface QueueView {
-
-        RowTask head();
-
-        /** Returns the tasks after the head, in order; empty for an unkeyed row. */
-        List<RowTask> following(int limit);
-
-        /**
-         * Returns the leading eligible tasks of this queue, then of ready queues that no idle worker could take. The worker has
-         * those queues too until it returns, and its outcome may finish their tasks.
-         */
-        List<RowTask> collect(int limit, Predicate<RowTask> eligible);
-
-        /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
-        boolean canContinue();
-    }
-
     /**
      * Tells the pool how to continue with a queue.
      *
      * @param finished tasks to remove; their offsets are settled separately by {@link RowTask#settle}
-     * @param retryAfter delay before the queue runs again; empty for none
+     * @param retryAfter delay before the queue runs again
      */
-    record Outcome(List<RowTask> finished, Optional<Duration> retryAfter) {
+    record Outcome(List<RowTask> finished, Duration retryAfter) {
 
         public static Outcome finished(List<RowTask> tasks) {
-            return new Outcome(tasks, Optional.empty());
+            return new Outcome(tasks, Duration.ZERO);
         }
 
         public static Outcome retryAfter(Duration delay) {
-            return new Outcome(List.of(), Optional.of(delay));
+            return new Outcome(List.of(), delay);
         }
     }
 }

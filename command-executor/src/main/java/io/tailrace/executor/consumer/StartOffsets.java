@@ -42,12 +42,6 @@ final class StartOffsets {
         this.timeout = timeout;
     }
 
-    /** Forgets the topics of the previous client. */
-    void reset() {
-        topicIdHashes.clear();
-        barriers.clear();
-    }
-
     /** Whether a topic was recreated, which invalidates the consumer's positions. */
     boolean isOutdated() {
         return topicIdHashes.entrySet().stream()

@@ -5,7 +5,7 @@ import java.util.Set;
 
 /**
  * Counts consecutive "unavailable" results of one command or event name and decides when to pause it. A success resets
- * the count. An ordinary failure does not, because a dependency that is down may also cause timeouts. Not thread-safe.
+ * the count. An ordinary failure does not, because a dependency that is down may also cause timeouts. Thread-safe.
  */
 final class CircuitBreaker {
 
@@ -25,7 +25,7 @@ final class CircuitBreaker {
      * @param key the row's ordering key, or its id if it has none
      * @return whether the breaker opens, which also resets the count
      */
-    boolean recordUnavailable(String key) {
+    synchronized boolean recordUnavailable(String key) {
         consecutive++;
         if (keys.size() < MIN_KEYS) {
             keys.add(key);
@@ -37,7 +37,7 @@ final class CircuitBreaker {
         return true;
     }
 
-    void reset() {
+    synchronized void reset() {
         consecutive = 0;
         keys.clear();
     }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -66,7 +67,7 @@ public final class PauseManager implements AutoCloseable {
     private final ExecutorConfig config;
     private final String logSubject;
     private final ScheduledExecutorService timer;
-    private final Map<String, CircuitBreaker> breakers = new HashMap<>();
+    private final Map<String, CircuitBreaker> breakers = new ConcurrentHashMap<>();
 
     /** Names resumed because this executor has their handler. Used only by the timer thread. */
     private final Map<String, ResumeBackoff> resumeBackoffs = new HashMap<>();
@@ -167,7 +168,7 @@ public final class PauseManager implements AutoCloseable {
         Duration probeDelay = clampProbeDelay(retryAfter);
         if (probe) {
             enqueue(connection -> table.postponeProbe(connection, name, probeDelay));
-        } else if (recordUnavailable(name, key)) {
+        } else if (breakerOf(name).recordUnavailable(key)) {
             enqueue(connection -> {
                 if (table.pause(connection, name, PauseKind.BROKEN, reason, probeDelay)) {
                     LOG.warn(
@@ -191,11 +192,9 @@ public final class PauseManager implements AutoCloseable {
     }
 
     public void onSuccess(String name, boolean probe) {
-        synchronized (breakers) {
-            CircuitBreaker breaker = breakers.get(name);
-            if (breaker != null) {
-                breaker.reset();
-            }
+        CircuitBreaker breaker = breakers.get(name);
+        if (breaker != null) {
+            breaker.reset();
         }
         if (probe) {
             enqueue(connection -> closeBreaker(connection, name));
@@ -256,10 +255,8 @@ public final class PauseManager implements AutoCloseable {
     }
 
     /** Called only for names with a handler, which bounds the number of breakers. */
-    private boolean recordUnavailable(String name, String key) {
-        synchronized (breakers) {
-            return breakers.computeIfAbsent(name, any -> new CircuitBreaker()).recordUnavailable(key);
-        }
+    private CircuitBreaker breakerOf(String name) {
+        return breakers.computeIfAbsent(name, any -> new CircuitBreaker());
     }
 
     private static Duration clampProbeDelay(Duration wait) {

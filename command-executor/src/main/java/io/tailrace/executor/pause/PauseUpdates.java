@@ -2,9 +2,8 @@ package io.tailrace.executor.pause;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayDeque;
 import java.util.Queue;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,8 +15,7 @@ final class PauseUpdates {
     /** An update is dropped after this many failures. The workers then detect its cause again. */
     private static final int MAX_TRIES = 10;
 
-    /** Guarded by itself. */
-    private final Queue<Update> pending = new ArrayDeque<>();
+    private final Queue<Update> pending = new ConcurrentLinkedQueue<>();
 
     /** Failures of the first pending update. Used only by the writing thread. */
     private int failures;
@@ -27,14 +25,12 @@ final class PauseUpdates {
     }
 
     void add(Update update) {
-        synchronized (pending) {
-            pending.add(update);
-        }
+        pending.add(update);
     }
 
     /** Writes each update in its own transaction. Stops at the first failure, which the next call retries. */
     void write(Connection connection) throws SQLException {
-        for (Update update = peek(); update != null; update = peek()) {
+        for (Update update = pending.peek(); update != null; update = pending.peek()) {
             try {
                 update.write(connection);
                 connection.commit();
@@ -45,9 +41,7 @@ final class PauseUpdates {
                 }
             }
             failures = 0;
-            synchronized (pending) {
-                pending.remove();
-            }
+            pending.remove();
         }
     }
 
@@ -72,11 +66,5 @@ final class PauseUpdates {
                         + " paused or resumed; this is decided again when its next rows run",
                 error);
         return true;
-    }
-
-    private @Nullable Update peek() {
-        synchronized (pending) {
-            return pending.peek();
-        }
     }
 }

@@ -5,9 +5,10 @@ import io.tailrace.executor.claim.RowTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -35,7 +36,7 @@ public final class DeadLetterAckRecorder implements AutoCloseable {
     private final DataSource pool;
     private final RowTable table;
     private final ScheduledExecutorService timer;
-    private final List<DeadRow> pending = new ArrayList<>();
+    private final Queue<DeadRow> pending = new LinkedBlockingQueue<>(MAX_PENDING);
 
     /** Starts the flush timer. */
     public DeadLetterAckRecorder(DataSource pool, RowTable table) {
@@ -47,11 +48,7 @@ public final class DeadLetterAckRecorder implements AutoCloseable {
     }
 
     public void onAcknowledged(UUID id, int revision) {
-        synchronized (pending) {
-            if (pending.size() < MAX_PENDING) {
-                pending.add(new DeadRow(id, revision));
-            }
-        }
+        pending.offer(new DeadRow(id, revision));
     }
 
     @Override
@@ -62,17 +59,14 @@ public final class DeadLetterAckRecorder implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // A flush concurrent with the timer's would remove the batch from the list twice.
+        // A flush concurrent with the timer's would remove the batch from the queue twice.
         if (timer.isTerminated()) {
             flush();
         }
     }
 
     private void flush() {
-        List<DeadRow> batch;
-        synchronized (pending) {
-            batch = List.copyOf(pending);
-        }
+        List<DeadRow> batch = List.copyOf(pending);
         if (batch.isEmpty()) {
             return;
         }
@@ -82,9 +76,7 @@ public final class DeadLetterAckRecorder implements AutoCloseable {
                     batch.stream().map(DeadRow::id).toList(),
                     batch.stream().map(DeadRow::revision).toList());
             connection.commit();
-            synchronized (pending) {
-                pending.subList(0, batch.size()).clear();
-            }
+            batch.forEach(pending::remove);
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Could not mark {} dead letters as published; retrying", batch.size(), e);
         }

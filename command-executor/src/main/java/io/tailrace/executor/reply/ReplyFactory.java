@@ -10,6 +10,7 @@ import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
 import java.util.List;
@@ -283,7 +284,7 @@ public final class ReplyFactory {
             rowHeaders.put(HeaderName.CONTENT_TYPE, row.contentType());
         }
         putOrigin(rowHeaders, row);
-        CustomHeaderParser.parse(row.headersJson()).forEach(header -> rowHeaders.add(header.key(), header.value()));
+        CustomHeaders.parse(row.headersJson()).forEach(header -> rowHeaders.add(header.key(), header.value()));
         return new ExecutorReply(kind, due.key(), payload, rowHeaders.build());
     }
 

@@ -1,9 +1,26 @@
 package io.tailrace.executor.reply;
 
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.LoginRetryingProducer;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Duration;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,30 +30,49 @@ import org.slf4j.LoggerFactory;
  * <p>A reply about a waiting or dead row can become stale. A stalled process may lose its partition unnoticed; the next
  * owner replies, an operator replays the dead row, and it completes. The late reply would then make it a dead letter
  * again. So a reply older than a quarter of the session timeout is dropped and the row is claimed again. That age plus
- * the timeouts of {@link ReplyProducer} does not exceed the session timeout.
+ * the producer's timeouts does not exceed the session timeout.
  */
-public final class ReplySender {
+public final class ReplySender implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplySender.class);
 
     /** The maximum age of an unsent reply is the session timeout divided by this. */
     private static final int MAX_AGE_DIVISOR = 4;
 
-    private final ReplyProducer producer;
+    /** A send blocks a worker for at most the session timeout divided by this. */
+    private static final int MAX_BLOCK_DIVISOR = 4;
+
+    /** The delivery timeout is the session timeout divided by this. A reply that times out is rebuilt from its row. */
+    private static final int DELIVERY_TIMEOUT_DIVISOR = 2;
+
+    private final LoginRetryingProducer producer;
+    private final String topic;
+    private final int partitions;
     private final DeadLetterAckRecorder ackRecorder;
     private final ExecutorMetrics metrics;
     private final long maxAgeNanos;
+    private boolean failing;
 
-    /** The caller remains responsible for closing the producer and the recorder. */
+    /** Connects in the background. The caller closes the recorder. */
     public ReplySender(
-            ReplyProducer producer,
-            DeadLetterAckRecorder ackRecorder,
-            ExecutorMetrics metrics,
-            Duration sessionTimeout) {
-        this.producer = producer;
-        this.ackRecorder = ackRecorder;
-        this.metrics = metrics;
+            TailraceConfig config, String channel, DeadLetterAckRecorder ackRecorder, ExecutorMetrics metrics) {
+        Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
         this.maxAgeNanos = sessionTimeout.toNanos() / MAX_AGE_DIVISOR;
+        this.ackRecorder = ackRecorder;
+        this.topic = config.topicNames().retry(channel);
+        this.partitions = config.topics().partitions();
+        this.metrics = metrics;
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        int deliveryTimeoutMillis = Math.toIntExact(sessionTimeout.toMillis() / DELIVERY_TIMEOUT_DIVISOR);
+        settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, deliveryTimeoutMillis);
+        settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, deliveryTimeoutMillis);
+        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, sessionTimeout.toMillis() / MAX_BLOCK_DIVISOR);
+        settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
+        // A new partition may reject the first batch and accept the second, leaving the first permanently out of
+        // sequence.
+        settings.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
+        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
+        this.producer = new LoginRetryingProducer(settings);
     }
 
     /**
@@ -44,7 +80,7 @@ public final class ReplySender {
      * reply.
      */
     public void send(RowTask task, ExecutorReply reply) {
-        producer.send(reply, task::settle, task::resubmit);
+        produce(task, reply, task::settle);
     }
 
     /**
@@ -65,13 +101,10 @@ public final class ReplySender {
                     "a reply of kind " + reply.kind() + " was passed where DEAD is required");
         }
         if (checkFreshOrResubmit(task, asOfNanos)) {
-            producer.send(
-                    reply,
-                    () -> {
-                        ackRecorder.onAcknowledged(task.record().row().id(), revision);
-                        task.settle();
-                    },
-                    task::resubmit);
+            produce(task, reply, () -> {
+                ackRecorder.onAcknowledged(task.record().row().id(), revision);
+                task.settle();
+            });
         }
     }
 
@@ -87,5 +120,66 @@ public final class ReplySender {
         metrics.recordOutdatedReply();
         task.resubmit();
         return false;
+    }
+
+    /** Waits briefly for pending sends. The partition's next owner repeats unacknowledged replies. */
+    @Override
+    public void close() {
+        producer.close(Duration.ofSeconds(3));
+    }
+
+    /** Runs the callback or resubmits the task, on any thread and possibly before this method returns. */
+    private void produce(RowTask task, ExecutorReply reply, Runnable onAcknowledged) {
+        try {
+            producer.send(toRecord(reply), (written, failure) -> {
+                if (failure == null) {
+                    if (reply.peer() == null) {
+                        metrics.recordReply(reply.kind());
+                    }
+                    logStateChange(null);
+                    onAcknowledged.run();
+                } else {
+                    handleFailure(task, reply, failure, onAcknowledged);
+                }
+            });
+        } catch (KafkaException | IllegalStateException failure) {
+            handleFailure(task, reply, failure, onAcknowledged);
+        }
+    }
+
+    private void handleFailure(RowTask task, ExecutorReply reply, Exception failure, Runnable onAcknowledged) {
+        if (failure instanceof RecordTooLargeException && reply.value() != null) {
+            // An oversized payload must not block its key. Omit it: the row still has it.
+            Headers headers = reply.headers().with(HeaderName.PAYLOAD, "omitted");
+            produce(task, new ExecutorReply(reply.kind(), reply.key(), null, headers, reply.peer()), onAcknowledged);
+            return;
+        }
+        metrics.recordFailedReply();
+        logStateChange(failure);
+        task.resubmit();
+    }
+
+    private synchronized void logStateChange(@Nullable Exception failure) {
+        if (failure != null && !failing) {
+            LOG.warn(
+                    "Cannot send handler outcomes to the router through"
+                            + " topic {}; retrying until they are delivered: {}",
+                    topic,
+                    failure + KafkaErrors.advice(failure));
+        } else if (failure == null && failing) {
+            LOG.info("Sending handler outcomes to the router through topic {} works again", topic);
+        }
+        failing = failure != null;
+    }
+
+    private ProducerRecord<byte[], byte[]> toRecord(ExecutorReply reply) {
+        Bytes value = reply.value();
+        TopicPartition peer = reply.peer();
+        return new ProducerRecord<>(
+                peer == null ? topic : peer.topic(),
+                peer == null ? KeyPartitions.partitionFor(reply.key().array(), partitions) : peer.partition(),
+                reply.key().array(),
+                value == null ? null : value.array(),
+                KafkaHeaders.toKafka(reply.headers()));
     }
 }

@@ -65,7 +65,8 @@ record CrashSuspects(WorkerContext context) {
     /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
     void commitProvisionalFailure(Connection connection, RowTask task, Claim claim, RowDecision.Wait failure)
             throws SQLException {
-        Stamp stamp = RowStamper.write(connection, context.table(), claim, failure, false);
+        Stamp stamp = RowStamper.write(connection, context.table(), claim, failure, false)
+                .orElseThrow(RowStamper::claimLost);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
         ClaimState state = ClaimState.of(task);
         state.failure = stamp;

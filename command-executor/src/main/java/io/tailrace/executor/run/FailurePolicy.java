@@ -200,7 +200,7 @@ final class FailurePolicy {
     }
 
     /** Decides for an event whose payload could not be loaded from the raw topic. */
-    static RowDecision payloadMissing(ChannelHandlers.LoadFailure missing, Inputs inputs) {
+    static RowDecision payloadMissing(RawPayloadLoader.LoadFailure missing, Inputs inputs) {
         return switch (missing) {
             case GONE ->
                 new RowDecision.MarkDead(

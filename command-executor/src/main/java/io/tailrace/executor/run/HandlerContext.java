@@ -11,6 +11,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
@@ -30,9 +31,8 @@ class HandlerContext implements CommandContext {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final UUID id;
+    private final ClaimRequest request;
     private final ClaimedRow row;
-    private final @Nullable EventContent event;
     private final @Nullable Connection connection;
     private final ChannelSettings settings;
     private final CommandHandler handler;
@@ -54,9 +54,8 @@ class HandlerContext implements CommandContext {
 
     private HandlerContext(
             Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
-        this.id = claim.request().id();
+        this.request = claim.request();
         this.row = claim.requireRow();
-        this.event = claim.request().event();
         this.connection = guarded;
         this.handler = handler;
         this.settings = settings;
@@ -64,7 +63,7 @@ class HandlerContext implements CommandContext {
 
     @Override
     public UUID id() {
-        return id;
+        return request.id();
     }
 
     @Override
@@ -94,16 +93,14 @@ class HandlerContext implements CommandContext {
 
     /** Each run has its own client, so that one row's origin cannot leak into the next. */
     private TailraceClient client() {
-        TailraceClient current = client;
-        if (current == null) {
-            current = TailraceClient.builder()
+        if (client == null) {
+            client = TailraceClient.builder()
                     .tables(settings.source().tables())
                     .outboxMode(settings.outboxMode())
-                    .origin(this::childOrigin)
+                    .origin(() -> origin().causedBy(id()))
                     .build();
-            client = current;
         }
-        return current;
+        return client;
     }
 
     @Override
@@ -152,7 +149,7 @@ class HandlerContext implements CommandContext {
             return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
         } catch (JsonProcessingException e) {
             // The router rejects such a row as malformed, but an operator may replay it unchanged.
-            throw new IllegalStateException("the headers of row " + id + " are not an object of strings", e);
+            throw new IllegalStateException("the headers of row " + id() + " are not an object of strings", e);
         }
     }
 
@@ -162,11 +159,8 @@ class HandlerContext implements CommandContext {
     }
 
     private OptionalInt eventVersion() {
+        EventContent event = request.event();
         return event == null ? OptionalInt.empty() : OptionalInt.of(event.version());
-    }
-
-    private Origin childOrigin() {
-        return row.origin().causedBy(id);
     }
 
     @Override
@@ -176,29 +170,24 @@ class HandlerContext implements CommandContext {
 
     private static final class EventHandlerContext extends HandlerContext implements EventContext {
 
-        private final EventContent content;
-        private final String subscription;
-
         EventHandlerContext(
                 Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
             super(claim, guarded, handler, settings);
-            this.content = claim.request().requireEvent();
-            this.subscription = settings.channel();
         }
 
         @Override
         public String subscription() {
-            return subscription;
+            return super.settings.channel();
         }
 
         @Override
         public Instant committedAt() {
-            return Instant.ofEpochMilli(content.raw().committedMillis());
+            return Instant.ofEpochMilli(super.request.requireEvent().raw().committedMillis());
         }
 
         @Override
         public boolean isReplay() {
-            return content.replay();
+            return super.request.requireEvent().replay();
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.consumer.KeyQueue;
 import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.run.RowResult.Commit;
@@ -26,7 +27,7 @@ final class KeyBatch {
     /** Limits how long other keys wait for the worker. */
     private static final long MAX_NANOS = Duration.ofMillis(20).toNanos();
 
-    private final QueueProcessor.QueueView queue;
+    private final KeyQueue queue;
     private final List<RowTask> rows = new ArrayList<>();
     private final List<RowResult> results = new ArrayList<>();
     private final long startNanos = System.nanoTime();
@@ -34,7 +35,7 @@ final class KeyBatch {
     private int replied;
     private @Nullable RowTask unflushed;
 
-    KeyBatch(QueueProcessor.QueueView queue) {
+    KeyBatch(KeyQueue queue) {
         this.queue = queue;
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {

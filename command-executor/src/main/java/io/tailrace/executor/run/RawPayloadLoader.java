@@ -8,20 +8,19 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.CustomHeaders;
+import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.RawMetadata;
-import io.tailrace.executor.claim.EventHeaders;
-import io.tailrace.executor.run.ChannelHandlers.LoadFailure;
-import io.tailrace.executor.run.ChannelHandlers.LoadResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,8 +45,34 @@ public final class RawPayloadLoader {
         this.topic = topic;
     }
 
-    public LoadResult read(Claim claim) {
-        RawMetadata raw = Objects.requireNonNull(claim.request().event()).raw();
+    /**
+     * The result of loading a payload.
+     *
+     * @param claim includes the payload if loading succeeded
+     * @param failure null if loading succeeded
+     */
+    record LoadResult(Claim claim, @Nullable LoadFailure failure) {
+
+        static LoadResult of(Claim claim) {
+            return new LoadResult(claim, null);
+        }
+    }
+
+    /** The reason why a payload could not be loaded. */
+    enum LoadFailure {
+        /** The raw topic no longer has the payload. */
+        GONE,
+        /** Kafka did not respond in time. */
+        UNREACHABLE
+    }
+
+    /** Returns the claim unchanged unless its record omits the payload. */
+    LoadResult load(Claim claim) {
+        EventContent event = claim.request().event();
+        if (event == null || !event.payloadOmitted()) {
+            return LoadResult.of(claim);
+        }
+        RawMetadata raw = event.raw();
         TopicPartition partition = new TopicPartition(topic, raw.partition());
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
@@ -87,7 +112,7 @@ public final class RawPayloadLoader {
                 headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();
         return sameEvent && !isOmitted
                 ? LoadResult.of(claim.withPayload(
-                        record.value() == null ? null : Bytes.of(record.value()), EventHeaders.toJson(headers)))
+                        record.value() == null ? null : Bytes.of(record.value()), CustomHeaders.toJson(headers)))
                 : new LoadResult(claim, LoadFailure.GONE);
     }
 }

@@ -38,15 +38,16 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
         diagnostics.onClaim(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
-            case EXPIRED -> FailurePolicy.leaseExpired(decisionInputs(task, claim));
+            case EXPIRED -> FailurePolicy.leaseExpired(context.decisionInputs(task, claim));
             case RUN -> earlierDecision(task, claim);
         };
         if (withoutRun != null) {
             return new Claimed(claim, withoutRun);
         }
-        ChannelHandlers.LoadResult loaded = context.channelHandlers().loadPayload(claim);
+        RawPayloadLoader.LoadResult loaded = context.payloads().load(claim);
         if (loaded.failure() != null) {
-            return new Claimed(claim, FailurePolicy.payloadMissing(loaded.failure(), decisionInputs(task, claim)));
+            return new Claimed(
+                    claim, FailurePolicy.payloadMissing(loaded.failure(), context.decisionInputs(task, claim)));
         }
         claim = loaded.claim();
         RowDecision decision = findHandler(connection, task, claim);
@@ -55,7 +56,7 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
                 && !(run.handler() instanceof ExternalHandler)
                 && suspects.needsProvisionalFailure(task)) {
             suspects.commitProvisionalFailure(
-                    connection, task, claim, FailurePolicy.provisionalFailure(decisionInputs(task, claim)));
+                    connection, task, claim, FailurePolicy.provisionalFailure(context.decisionInputs(task, claim)));
             return claim(connection, task);
         }
         return new Claimed(claim, decision);
@@ -65,7 +66,7 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
     private @Nullable RowDecision earlierDecision(RowTask task, Claim claim) {
         if (task.record().row().rejected()) {
             return FailurePolicy.rejectedByRouter(
-                    task.record().headers(), decisionInputs(task, claim).mask());
+                    task.record().headers(), context.decisionInputs(task, claim).mask());
         }
         RowDecision unstamped = ClaimState.of(task).unstamped;
         if (unstamped != null) {
@@ -76,9 +77,8 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
         Optional<CommandHandler> handler = context.channelHandlers().findHandler(claim);
-        Optional<PeerExecutors.Target> peer = handler.isPresent()
-                ? Optional.empty()
-                : context.channelHandlers().peers().nextTarget(task.record());
+        Optional<PeerExecutors.Target> peer =
+                handler.isPresent() ? Optional.empty() : context.peers().nextTarget(task.record());
         if (peer.isPresent()) {
             return forward(task, claim, peer.get());
         }
@@ -107,7 +107,7 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
             throws SQLException {
         context.metrics().recordMissingHandler();
         if (claim.request().event() != null && !wait) {
-            return FailurePolicy.eventHandlerMissing(decisionInputs(task, claim));
+            return FailurePolicy.eventHandlerMissing(context.decisionInputs(task, claim));
         }
         RowDecision decision = FailurePolicy.handlerMissing(
                 claim.requireRow(), wait, context.pauses().describeMissingHandler(claim.name()));
@@ -116,9 +116,5 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
             context.pauses().pauseForMissingHandler(connection, claim.name());
         }
         return decision;
-    }
-
-    private FailurePolicy.Inputs decisionInputs(RowTask task, Claim claim) {
-        return context.settings().decisionInputs(claim, ClaimState.of(task).conflicts);
     }
 }

@@ -46,6 +46,7 @@ final class RowStamper {
     private final RowTable table;
     private final ReplySender replies;
     private final RunSettings settings;
+    private final CommandScrubber scrubber;
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
@@ -54,13 +55,14 @@ final class RowStamper {
         this.replies = context.replies();
         this.settings = context.settings();
         this.metrics = context.metrics();
+        this.scrubber = context.scrubber();
         this.log = log;
     }
 
     /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
     Optional<RowResult> complete(Connection connection, RowTask task, Claim claim, boolean async) throws SQLException {
         // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
-        boolean committed = settings.secrets().needsScrub(claim.name()) || ManagedConnection.isManaged(connection)
+        boolean committed = scrubber.needsScrub(claim.name()) || ManagedConnection.isManaged(connection)
                 ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
                 : table.completeAndCommit(connection, claim, async);
         if (!committed) {
@@ -82,7 +84,7 @@ final class RowStamper {
         if (!table.complete(connection, claim)) {
             return false;
         }
-        settings.secrets().scrub(connection, claim.id(), claim.name());
+        scrubber.scrub(connection, claim.id(), claim.name());
         connection.commit();
         return true;
     }
@@ -99,7 +101,7 @@ final class RowStamper {
         }
         ClaimedRow row = claim.requireRow();
         boolean stopsKey = row.orderingKey() != null && settings.config().haltsKey(row.name());
-        Stamp stamp = write(connection, table, claim, decision, stopsKey);
+        Stamp stamp = write(connection, table, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
         RowResult result;
         if (decision instanceof RowDecision.MarkDead markDead) {
             ExecutorReply reply =
@@ -113,22 +115,20 @@ final class RowStamper {
         return result;
     }
 
-    /** Stamps the row as waiting, paused or dead, and leaves the transaction open. */
-    static Stamp write(Connection connection, RowTable table, Claim claim, RowDecision decision, boolean stopsKey)
+    /** Stamps the row as waiting, paused or dead, and leaves the transaction open. Empty if nothing was stamped. */
+    static Optional<Stamp> write(
+            Connection connection, RowTable table, Claim claim, RowDecision decision, boolean stopsKey)
             throws SQLException {
-        Optional<Stamp> stamp;
         if (decision instanceof RowDecision.Wait wait) {
-            stamp = table.stampWaiting(connection, claim, wait.attemptsUsed(), wait.retryTime(), decision.lastError());
-        } else if (decision instanceof RowDecision.Pause pause) {
-            stamp = table.stampPaused(connection, claim, pause.name(), decision.lastError());
-        } else if (decision instanceof RowDecision.MarkDead markDead) {
-            stamp = table.stampDead(
-                    connection, claim, markDead.attemptsUsed(), markDead.reason(), decision.lastError(), stopsKey);
-        } else {
-            throw new IllegalArgumentException(
-                    "bug in the executor: there is no outcome to store in the row for " + decision);
+            return table.stampWaiting(connection, claim, wait.attemptsUsed(), wait.retryTime(), wait.lastError());
         }
-        return stamp.orElseThrow(RowStamper::claimLost);
+        if (decision instanceof RowDecision.Pause pause) {
+            return table.stampPaused(connection, claim, pause.name(), pause.lastError());
+        }
+        if (decision instanceof RowDecision.MarkDead dead) {
+            return table.stampDead(connection, claim, dead.attemptsUsed(), dead.reason(), dead.lastError(), stopsKey);
+        }
+        return Optional.empty();
     }
 
     private RowResult commitDead(Connection connection, RowTask task, ExecutorReply reply, int revision)
@@ -185,7 +185,7 @@ final class RowStamper {
 
     private RowResult alreadyDone(Connection connection, RowTask task, Claim claim) throws SQLException {
         // A row that was cancelled before its run still has its secrets.
-        boolean scrubbed = settings.secrets().scrub(connection, claim.id(), claim.name());
+        boolean scrubbed = scrubber.scrub(connection, claim.id(), claim.name());
         // Committing the row lock flushes another worker's asynchronous completion.
         if (scrubbed || table.allowsAsyncCommit()) {
             connection.commit();
@@ -301,7 +301,7 @@ final class RowStamper {
     }
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */
-    private static SQLException claimLost() {
+    static SQLException claimLost() {
         return new SQLException(
                 "the handler's outcome cannot be stored because this transaction no longer holds the row's lock");
     }

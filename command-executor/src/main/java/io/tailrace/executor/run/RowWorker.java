@@ -4,6 +4,8 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.ManagedConnection;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.consumer.KeyQueue;
 import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.ExternalHandler;
@@ -54,11 +56,11 @@ public final class RowWorker implements QueueProcessor {
     }
 
     @Override
-    public Outcome run(QueueView queue) {
+    public Outcome run(KeyQueue queue) {
         return shared.run(queue).orElseGet(() -> runOneByOne(queue));
     }
 
-    private Outcome runOneByOne(QueueView queue) {
+    private Outcome runOneByOne(KeyQueue queue) {
         KeyBatch batch = new KeyBatch(queue);
         if (ClaimState.of(batch.current()).external == null) {
             withConnection(batch, this::processAll);
@@ -118,7 +120,7 @@ public final class RowWorker implements QueueProcessor {
         try {
             Optional<RowResult> completed = stamper.complete(connection, task, claim, async);
             if (completed.isEmpty()) {
-                return claimAgain(connection, task, FailurePolicy.claimLost(decisionInputs(task, claim)));
+                return claimAgain(connection, task, FailurePolicy.claimLost(context.decisionInputs(task, claim)));
             }
             breakers.onSuccess(claim, probe);
             return completed.get();
@@ -126,7 +128,7 @@ public final class RowWorker implements QueueProcessor {
             SQLException error = withSqlState(connection, thrown);
             // Before the outage check: this transaction may hold the resource that the server lacks.
             rollback(connection);
-            FailurePolicy.Inputs decisionInputs = decisionInputs(task, claim);
+            FailurePolicy.Inputs decisionInputs = context.decisionInputs(task, claim);
             boolean outage = diagnostics.isOutage(error, decisionInputs);
             return claimAgain(
                     connection, task, outage ? OUTAGE : FailurePolicy.afterCommitFailure(error, decisionInputs));
@@ -136,8 +138,8 @@ public final class RowWorker implements QueueProcessor {
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
     private RowResult fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
         RowTask task = batch.current();
-        SQLException rollbackError = outcome.started() ? undoHandler(connection) : null;
-        FailurePolicy.Inputs decisionInputs = decisionInputs(task, claim);
+        SQLException rollbackError = undoHandler(connection, context.table(), outcome);
+        FailurePolicy.Inputs decisionInputs = context.decisionInputs(task, claim);
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && diagnostics.isOutage(outcome.thrown(), decisionInputs);
@@ -270,14 +272,12 @@ public final class RowWorker implements QueueProcessor {
         return RowResult.backOff(task, reason, context.metrics());
     }
 
-    private FailurePolicy.Inputs decisionInputs(RowTask task, Claim claim) {
-        return context.settings().decisionInputs(claim, ClaimState.of(task).conflicts);
-    }
-
     /** Returns the error if the transaction is unusable. */
-    private @Nullable SQLException undoHandler(Connection connection) {
+    static @Nullable SQLException undoHandler(Connection connection, RowTable table, HandlerOutcome outcome) {
         try {
-            context.table().rollbackToSavepoint(connection);
+            if (outcome.started()) {
+                table.rollbackToSavepoint(connection);
+            }
             return null;
         } catch (SQLException rollbackError) {
             return withSqlState(connection, rollbackError);

@@ -1,9 +1,9 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.consumer.KeyQueue;
 import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.CommandHandler;
@@ -59,13 +59,13 @@ final class SharedTransactionRunner {
         this.invoker = invoker;
         this.log = log;
         ChannelHandlers handlers = context.channelHandlers();
-        this.enabled = handlers.channel().equals(Topics.COMMANDS)
+        this.enabled = handlers.isCommands()
                 && handlers.handlers().transactions().isEmpty()
                 && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
     }
 
     /** Returns the completed tasks of this and other queues. Empty if there is nothing to share, and the head must run alone. */
-    Optional<QueueProcessor.Outcome> run(QueueProcessor.QueueView queue) {
+    Optional<QueueProcessor.Outcome> run(KeyQueue queue) {
         if (!enabled || !isEligible(queue.head())) {
             return Optional.empty();
         }
@@ -142,7 +142,7 @@ final class SharedTransactionRunner {
                 && handler.sharesTransaction()
                 && !(handler instanceof ExternalHandler)
                 && context.pauses().isKnownToRun(name)
-                && !context.settings().secrets().needsScrub(name);
+                && !context.scrubber().needsScrub(name);
     }
 
     private synchronized int limit() {

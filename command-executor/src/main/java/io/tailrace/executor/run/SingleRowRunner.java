@@ -8,7 +8,6 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
@@ -17,8 +16,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Claims and runs one row on the caller's connection, without Kafka. The fast path and the testing module use it, and
@@ -26,8 +23,6 @@ import org.slf4j.LoggerFactory;
  * Thread-safe if each thread uses its own connection.
  */
 public final class SingleRowRunner {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SingleRowRunner.class);
 
     private final RowTable table;
     private final ChannelHandlers handlers;
@@ -98,26 +93,17 @@ public final class SingleRowRunner {
         return new RunResult(claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(connection, claim) : null);
     }
 
-    /**
-     * Stamps an unsuccessful run in the same transaction.
-     *
-     * @return empty if there is nothing to stamp
-     */
-    public Optional<Stamp> stamp(Connection connection, RunResult result) throws SQLException {
+    /** Stamps the run in the same transaction, if it was unsuccessful. */
+    public void stamp(Connection connection, RunResult result) throws SQLException {
         Claim claim = result.claim();
-        if (result.decision instanceof RowDecision.Wait wait) {
-            return table.stampWaiting(
-                    connection, claim, wait.attemptsUsed(), toDelay(wait.retryTime()), wait.lastError());
+        RowDecision decision = result.decision instanceof RowDecision.Wait wait
+                ? new RowDecision.Wait(
+                        wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome())
+                : result.decision;
+        if (decision != null) {
+            RowStamper.write(
+                    connection, table, claim, decision, settings.config().haltsKey(claim.name()));
         }
-        return result.decision instanceof RowDecision.MarkDead dead
-                ? table.stampDead(
-                        connection,
-                        claim,
-                        dead.attemptsUsed(),
-                        dead.reason(),
-                        dead.lastError(),
-                        settings.config().haltsKey(claim.requireRow().name()))
-                : Optional.empty();
     }
 
     private @Nullable RowDecision runHandler(Connection connection, Claim claim) throws SQLException {
@@ -129,7 +115,8 @@ public final class SingleRowRunner {
         try {
             return outcome.isSuccess()
                     ? complete(connection, claim, outcome)
-                    : FailurePolicy.afterRun(outcome, rollbackHandler(connection, outcome), decisionInputs(claim));
+                    : FailurePolicy.afterRun(
+                            outcome, RowWorker.undoHandler(connection, table, outcome), decisionInputs(claim));
         } finally {
             if (outcome.interruptedExternally()) {
                 // Restore the interrupt for the caller, who owns the thread.
@@ -156,21 +143,8 @@ public final class SingleRowRunner {
         } catch (SQLException e) {
             failure = FailurePolicy.afterCommitFailure(e, decisionInputs(claim));
         }
-        rollbackHandler(connection, outcome);
+        RowWorker.undoHandler(connection, table, outcome);
         return failure;
-    }
-
-    private @Nullable SQLException rollbackHandler(Connection connection, HandlerOutcome outcome) {
-        if (!outcome.started()) {
-            return null;
-        }
-        try {
-            table.rollbackToSavepoint(connection);
-            return null;
-        } catch (SQLException e) {
-            LOG.debug("Rollback to the savepoint failed; the transaction is unusable", e);
-            return e;
-        }
     }
 
     /** Converts an instant to a delay, because the local clock may differ from the database clock. */

@@ -27,7 +27,7 @@ class StartOffsetsTest {
         String topic = stack.createTopic("routed", 2);
         TopicPartition old = new TopicPartition(topic, 0);
         TopicPartition added = new TopicPartition(topic, 1);
-        ConsumerSpec spec = ConsumerSpec.ofCommands(config, 0);
+        ConsumerSpec spec = ConsumerSpec.ofCommands(config, 0, "");
         Map<String, Object> consumerSettings = ClientSettings.consumer(config.kafka());
         consumerSettings.put("group.id", spec.group());
         Map<String, Object> transactional = ClientSettings.producer(config.kafka());

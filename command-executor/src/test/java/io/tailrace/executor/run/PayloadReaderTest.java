@@ -173,8 +173,7 @@ class PayloadReaderTest {
         Handlers handlers =
                 Handlers.builder().objectMapper(custom).build().toBuilder().build();
         assertThat(readMixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
-        assertThat(new EventChannelHandlers("billing", handlers, ChannelHandlers.LoadResult::of).mapper())
-                .isSameAs(custom);
+        assertThat(new ChannelHandlers("billing", handlers).mapper()).isSameAs(custom);
     }
 
     private static Mixed readMixed(Handlers handlers, String payload) throws PayloadUnreadable {
@@ -242,7 +241,7 @@ class PayloadReaderTest {
 
     private static <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
-        return new PayloadReader(handlers.upcasters(), new CommandChannelHandlers(handlers).mapper())
+        return new PayloadReader(handlers.upcasters(), new ChannelHandlers("commands", handlers).mapper())
                 .read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 
