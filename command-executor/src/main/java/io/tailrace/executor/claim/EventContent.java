@@ -3,6 +3,8 @@ package io.tailrace.executor.claim;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,32 +28,24 @@ public record EventContent(
         boolean replay) {
 
     /**
-     * An event's location in the raw topic and its commit time.
+     * An event's location in the raw topic and its commit time. An event that was read from the outbox has no location.
      *
-     * @param location null if the event was read from the outbox; {@link #partition} and {@link #offset} then throw
      * @param committedMillis epoch milliseconds
      */
-    public record RawMetadata(@Nullable RawLocation location, long committedMillis) {
+    public record RawMetadata(OptionalInt knownPartition, OptionalLong knownOffset, long committedMillis) {
 
         public RawMetadata(int partition, long offset, long committedMillis) {
-            this(new RawLocation(partition, offset), committedMillis);
+            this(OptionalInt.of(partition), OptionalLong.of(offset), committedMillis);
         }
 
         public int partition() {
-            return requireLocation().partition();
+            return knownPartition.orElseThrow();
         }
 
         public long offset() {
-            return requireLocation().offset();
-        }
-
-        private RawLocation requireLocation() {
-            return Objects.requireNonNull(location, "the event was not read from a topic");
+            return knownOffset.orElseThrow();
         }
     }
-
-    /** A partition and offset in the raw topic. */
-    public record RawLocation(int partition, long offset) {}
 
     public EventContent {
         Objects.requireNonNull(name, "name");

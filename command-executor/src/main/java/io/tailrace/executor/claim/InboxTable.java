@@ -9,8 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -123,12 +121,11 @@ public final class InboxTable extends RowTable {
     /** The parameters of the functions that insert an inbox row. */
     private Object[] rowParameters(ClaimRequest request, Object... fence) {
         EventContent event = request.requireEvent();
-        EventContent.RawLocation location = event.raw().location();
         List<Object> parameters = new ArrayList<>(List.of(channel, request.id(), request.revision()));
         Collections.addAll(parameters, fence);
         Collections.addAll(parameters, event.name(), request.source(), Sql.text(request.orderingKey()));
-        parameters.add(location == null ? OptionalInt.empty() : OptionalInt.of(location.partition()));
-        parameters.add(location == null ? OptionalLong.empty() : OptionalLong.of(location.offset()));
+        parameters.add(event.raw().knownPartition());
+        parameters.add(event.raw().knownOffset());
         return parameters.toArray();
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +103,7 @@ public final class OutboxReader {
                                 row.getString(12),
                                 row.getString(13),
                                 row.getString(14)),
-                        new EventContent.RawMetadata(null, row.getLong(15)),
+                        new EventContent.RawMetadata(OptionalInt.empty(), OptionalLong.empty(), row.getLong(15)),
                         false));
     }
 }

@@ -221,11 +221,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
                 failure.failedMillis());
     }
 
-    /** The leases of external handlers. */
-    public CommandLeases leases() {
-        throw new IllegalStateException("only commands have external handlers");
-    }
-
     /**
      * Describes the sessions that lock a row or its key; empty when there are none.
      *

@@ -84,42 +84,25 @@ public final class ReplySender implements AutoCloseable {
     }
 
     /**
-     * Like {@link #send(RowTask, ExecutorReply)}, for a reply that can become stale.
+     * Like {@link #send(RowTask, ExecutorReply)}, for a reply that can become stale. The acknowledgement of a
+     * dead letter is recorded on its row.
      *
      * @param asOfNanos a {@link System#nanoTime} taken before the row's transaction ended
      */
     public void send(RowTask task, ExecutorReply reply, long asOfNanos) {
-        if (checkFreshOrResubmit(task, asOfNanos)) {
-            send(task, reply);
-        }
-    }
-
-    /** Like {@link #send(RowTask, ExecutorReply, long)}, and also records the acknowledgement on the dead row. */
-    public void sendDead(RowTask task, ExecutorReply reply, int revision, long asOfNanos) {
-        if (reply.kind() != RecordKind.DEAD) {
-            throw new IllegalArgumentException(
-                    "a reply of kind " + reply.kind() + " was passed where DEAD is required");
-        }
-        if (checkFreshOrResubmit(task, asOfNanos)) {
+        if (System.nanoTime() - asOfNanos > maxAgeNanos || task.isRevoked()) {
+            LOG.debug("Dropping a possibly stale reply; the row will be claimed again: {}", task.record());
+            metrics.recordOutdatedReply();
+            task.resubmit();
+        } else if (reply.kind() == RecordKind.DEAD) {
+            int revision = reply.headers().intValue(HeaderName.TURN).orElseThrow();
             produce(task, reply, () -> {
                 ackRecorder.onAcknowledged(task.record().row().id(), revision);
                 task.settle();
             });
+        } else {
+            send(task, reply);
         }
-    }
-
-    /**
-     * Returns true if the reply may be sent. Otherwise resubmits the task, or leaves it to the next owner of a revoked
-     * partition.
-     */
-    private boolean checkFreshOrResubmit(RowTask task, long asOfNanos) {
-        if (System.nanoTime() - asOfNanos <= maxAgeNanos && !task.isRevoked()) {
-            return true;
-        }
-        LOG.debug("Dropping a possibly stale reply; the row will be claimed again: {}", task.record());
-        metrics.recordOutdatedReply();
-        task.resubmit();
-        return false;
     }
 
     /** Waits briefly for pending sends. The partition's next owner repeats unacknowledged replies. */

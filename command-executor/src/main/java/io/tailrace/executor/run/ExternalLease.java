@@ -1,7 +1,7 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
-import io.tailrace.executor.claim.CommandLeases;
+import io.tailrace.executor.claim.CommandTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,24 +29,25 @@ final class ExternalLease {
     private static final int CHECKS_PER_LEASE = 12;
 
     private final DataSource pool;
-    private final CommandLeases table;
+    private final CommandTable table;
     private final Claim claim;
     private final UUID token = UUID.randomUUID();
     private final Duration duration;
-    private long renewedAtNanos = System.nanoTime();
+    private volatile long renewedAtNanos = System.nanoTime();
     private boolean abandoned;
     private HandlerWatchdog.@Nullable WatchedRun run;
 
-    ExternalLease(DataSource pool, CommandLeases table, Claim claim, Duration duration) {
-        this.pool = pool;
-        this.table = table;
+    ExternalLease(WorkerContext context, Claim claim) {
+        this.pool = context.pool();
+        // Only commands have external handlers.
+        this.table = (CommandTable) context.table();
         this.claim = claim;
-        this.duration = duration;
+        this.duration = context.settings().config().externalLease();
     }
 
     /** Writes the token in the claim's transaction. */
     void acquire(Connection connection) throws SQLException {
-        table.acquire(connection, claim, token, duration);
+        table.acquireLease(connection, claim, token, duration);
     }
 
     /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */
@@ -74,21 +75,21 @@ final class ExternalLease {
             return;
         }
         long requestNanos = System.nanoTime();
-        if (requestNanos - lastRenewalNanos() < duration.toNanos() / RENEWALS_PER_LEASE) {
+        if (requestNanos - renewedAtNanos < duration.toNanos() / RENEWALS_PER_LEASE) {
             return;
         }
         try (Connection connection = pool.getConnection()) {
-            boolean stillOwned = table.renew(connection, claim.request(), token, duration);
+            boolean stillOwned = table.renewLease(connection, claim.request(), token, duration);
             connection.commit();
             if (stillOwned) {
-                markRenewed(requestNanos);
+                renewedAtNanos = requestNanos;
             } else {
                 abandon("another session has counted an attempt for the row or changed it");
             }
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Failed to renew the lease of an external run; will retry: rowId={}", claim.id(), e);
         }
-        if (System.nanoTime() - lastRenewalNanos() >= duration.toNanos()) {
+        if (System.nanoTime() - renewedAtNanos >= duration.toNanos()) {
             abandon("its lease could not be renewed in time");
         }
     }
@@ -98,14 +99,6 @@ final class ExternalLease {
             abandon("its handler is still running after its timeout, so its lease is no longer renewed");
         }
         return abandoned;
-    }
-
-    private synchronized long lastRenewalNanos() {
-        return renewedAtNanos;
-    }
-
-    private synchronized void markRenewed(long requestNanos) {
-        renewedAtNanos = requestNanos;
     }
 
     private synchronized void abandon(String reason) {

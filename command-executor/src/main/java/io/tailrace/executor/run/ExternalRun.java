@@ -36,10 +36,6 @@ final class ExternalRun {
         this.claim = claim;
         this.handler = handler;
         this.probe = probe;
-        this.lease = new ExternalLease(
-                context.pool(),
-                context.table().leases(),
-                claim,
-                context.settings().config().externalLease());
+        this.lease = new ExternalLease(context, claim);
     }
 }

@@ -106,7 +106,7 @@ final class RowStamper {
         if (decision instanceof RowDecision.MarkDead markDead) {
             ExecutorReply reply =
                     ReplyFactory.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
-            result = commitDead(connection, task, stopsKey ? reply.withStopsKey() : reply, stamp.revision());
+            result = commit(connection, Map.of(task, stopsKey ? reply.withStopsKey() : reply), Map.of());
         } else {
             ExecutorReply reply = ReplyFactory.waiting(task.record(), row, stamp, decision.errorDetails());
             result = commitWaiting(connection, batch, claim, stamp.place(), reply);
@@ -129,13 +129,6 @@ final class RowStamper {
             return table.stampDead(connection, claim, dead.attemptsUsed(), dead.reason(), dead.lastError(), stopsKey);
         }
         return Optional.empty();
-    }
-
-    private RowResult commitDead(Connection connection, RowTask task, ExecutorReply reply, int revision)
-            throws SQLException {
-        long asOfNanos = System.nanoTime();
-        connection.commit();
-        return RowResult.finished(task, () -> replies.sendDead(task, reply, revision, asOfNanos));
     }
 
     /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
@@ -208,8 +201,7 @@ final class RowStamper {
             ExecutorReply reply = stopsKey ? dead.withStopsKey() : dead;
             long asOfNanos = System.nanoTime();
             connection.rollback();
-            return RowResult.finished(
-                    task, () -> replies.sendDead(task, reply, row.progress().revision(), asOfNanos));
+            return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
         }
         if (ReplyFactory.wasRescheduled(task.record(), row)) {
             // The command was rescheduled, and the router has a later record of it.

@@ -52,11 +52,10 @@ class CommandLeasesTest {
                     .isEmpty();
             connection.rollback();
 
-            assertThat(table.leases().convertToClaim(connection, claimed, UUID.randomUUID()))
+            assertThat(table.convertToClaim(connection, claimed, UUID.randomUUID()))
                     .isEmpty();
             connection.rollback();
-            Claim reclaimed =
-                    table.leases().convertToClaim(connection, claimed, token).orElseThrow();
+            Claim reclaimed = table.convertToClaim(connection, claimed, token).orElseThrow();
             assertThat(table.complete(connection, reclaimed)).isTrue();
             connection.commit();
             assertThat(claim(connection, greater, 6, 0)).isEqualTo(Verdict.RUN);
@@ -72,7 +71,7 @@ class CommandLeasesTest {
             Claim claimed = acquireLease(connection, id, 5);
             expire(stack, id);
             // The original worker can still renew after a stall.
-            assertThat(table.leases().renew(connection, claimed.request(), token, LEASE))
+            assertThat(table.renewLease(connection, claimed.request(), token, LEASE))
                     .isTrue();
             connection.commit();
             assertThat(claim(connection, id, 5, 0)).isEqualTo(Verdict.BUSY);
@@ -86,10 +85,9 @@ class CommandLeasesTest {
             assertThat(stamp.attempts()).isEqualTo(1);
             assertThat(stamp.place()).isEqualTo(new Place(1, 5));
             connection.commit();
-            assertThat(table.leases().renew(connection, claimed.request(), token, LEASE))
+            assertThat(table.renewLease(connection, claimed.request(), token, LEASE))
                     .isFalse();
-            assertThat(table.leases().convertToClaim(connection, claimed, token))
-                    .isEmpty();
+            assertThat(table.convertToClaim(connection, claimed, token)).isEmpty();
             connection.rollback();
             assertThat(claim(connection, id, 5, 1)).isEqualTo(Verdict.RUN);
 
@@ -97,10 +95,9 @@ class CommandLeasesTest {
             Claim cancelled = acquireLease(connection, other, 6);
             expire(stack, other);
             stack.execute("SELECT tailrace.cancel_command('" + other + "')");
-            assertThat(table.leases().renew(connection, cancelled.request(), token, LEASE))
+            assertThat(table.renewLease(connection, cancelled.request(), token, LEASE))
                     .isFalse();
-            assertThat(table.leases().convertToClaim(connection, cancelled, token))
-                    .isEmpty();
+            assertThat(table.convertToClaim(connection, cancelled, token)).isEmpty();
             connection.rollback();
 
             // An operator can also run it now. A renewal would block that run, although its own result could not be
@@ -109,7 +106,7 @@ class CommandLeasesTest {
             Claim overtaken = acquireLease(connection, runNow, 7);
             expire(stack, runNow);
             stack.execute("SELECT tailrace.run_command_now('" + runNow + "')");
-            assertThat(table.leases().renew(connection, overtaken.request(), token, LEASE))
+            assertThat(table.renewLease(connection, overtaken.request(), token, LEASE))
                     .isFalse();
             connection.rollback();
             // The row runs, and the lost run counts as an attempt.
@@ -127,8 +124,7 @@ class CommandLeasesTest {
             connection.setAutoCommit(false);
             Claim old = table.claim(connection, request(id, null, 1, 0));
             connection.rollback();
-            org.assertj.core.api.Assertions.assertThatThrownBy(
-                            () -> table.leases().acquire(connection, old, token, LEASE))
+            org.assertj.core.api.Assertions.assertThatThrownBy(() -> table.acquireLease(connection, old, token, LEASE))
                     .isInstanceOf(SQLException.class);
             connection.rollback();
             Claim claimed = acquireLease(connection, id, 1);
@@ -141,7 +137,7 @@ class CommandLeasesTest {
     private Claim acquireLease(Connection connection, UUID id, long offset) throws SQLException {
         Claim claimed = table.claim(connection, request(id, keyOf(connection, id), offset, 0));
         assertThat(claimed.verdict()).isEqualTo(Verdict.RUN);
-        table.leases().acquire(connection, claimed, token, LEASE);
+        table.acquireLease(connection, claimed, token, LEASE);
         connection.commit();
         return claimed;
     }
