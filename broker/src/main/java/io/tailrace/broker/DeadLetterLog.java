@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -102,7 +103,12 @@ public final class DeadLetterLog<T> {
 
     /** Returns the current dead letters, each combined with the record key that its tombstone needs. */
     public <R> List<R> live(BiFunction<T, String, R> withKey) {
+        return live(any -> true, withKey);
+    }
+
+    public <R> List<R> live(Predicate<T> filter, BiFunction<T, String, R> withKey) {
         return entriesById.entrySet().stream()
+                .filter(each -> filter.test(each.getValue().kept()))
                 .map(each -> withKey.apply(
                         each.getValue().kept(),
                         isHidden(each) ? each.getKey() : each.getValue().recordKey()))

@@ -31,7 +31,7 @@ import org.apache.kafka.common.KafkaException;
  */
 public final class DeadLetterAdmin {
 
-    /** The share of the heap for all indexes. A dead letter takes about 1.5 kB. */
+    /** The share of the heap for all indexes. A dead letter takes about 1.2 kB. */
     private static final double INDEX_HEAP_SHARE = 0.4;
 
     private final TailraceConfig config;

@@ -1,17 +1,22 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.CompactedTopicReader.LatestRecord;
+import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.DeadLetterLog;
 import io.tailrace.broker.TopicFollower;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.jspecify.annotations.Nullable;
 
 /** Keeps the dead letters of one channel in memory, without payloads. Each call reads only new records. Thread-safe. */
 final class DeadLetterIndex {
@@ -23,10 +28,14 @@ final class DeadLetterIndex {
     private final TopicFollower topic;
     private final AtomicLong freeBytes;
     private final Clock clock = Clock.systemUTC();
+    private final List<SortableLetter> sorted = new ArrayList<>();
+
+    /** The row ids whose entries in {@link #sorted} are outdated. A record affects only the letters of its row id. */
+    private final Set<String> changedRows = new HashSet<>();
 
     private DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
     private DeadLetterLog<SortableLetter> log;
-    private @Nullable List<DeadLetter> sorted;
+
     private long usedBytes;
     private Instant retryAt = Instant.MIN;
 
@@ -50,14 +59,28 @@ final class DeadLetterIndex {
             retryAt = clock.instant().plus(RETRY_DELAY);
             return Optional.empty();
         }
-        if (sorted == null) {
-            sorted = SortableLetter.sorted(log);
+        if (sorted.isEmpty()) {
+            sortAgain(any -> true);
+        } else if (!changedRows.isEmpty()) {
+            sortAgain(each -> changedRows.contains(each.letter().rowId()));
         }
-        return Optional.of(sorted);
+        return Optional.of(sorted.stream().map(SortableLetter::letter).toList());
+    }
+
+    /** Takes about linear time after a few changes, because the rest of the list is in order. */
+    private void sortAgain(Predicate<SortableLetter> isChanged) {
+        sorted.removeIf(isChanged);
+        sorted.addAll(log.live(isChanged, SortableLetter::withKey));
+        sorted.sort(SortableLetter.REPLAY_ORDER);
+        changedRows.clear();
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {
-        sorted = null;
+        if (changedRows.size() >= sorted.size()) {
+            sorted.clear();
+        } else if (record.key() != null) {
+            changedRows.add(DeadLetterIds.rowId(Bytes.of(record.key()).utf8()));
+        }
         log.add(record);
         long before = usedBytes;
         usedBytes = log.size() * summarizer.averageBytes();
@@ -67,7 +90,7 @@ final class DeadLetterIndex {
     }
 
     private void clear() {
-        sorted = null;
+        sorted.clear();
         summarizer = new DeadLetterSummarizer();
         log = new DeadLetterLog<>(channel, this::summarize);
         freeBytes.addAndGet(usedBytes);

@@ -123,8 +123,15 @@ public final class DeadLetterReader {
     private List<DeadLetter> scan(DeadLetterFilter filter) {
         Predicate<DeadLetter> matcher = filter.matcher();
         DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
-        return SortableLetter.sorted(read(letter ->
-                Optional.of(letter).filter(matcher).map(summarizer::summarize).map(SortableLetter::of)));
+        return read(letter -> Optional.of(letter)
+                        .filter(matcher)
+                        .map(summarizer::summarize)
+                        .map(SortableLetter::of))
+                .live(SortableLetter::withKey)
+                .stream()
+                .sorted(SortableLetter.REPLAY_ORDER)
+                .map(SortableLetter::letter)
+                .toList();
     }
 
     private static List<DeadLetter> select(List<DeadLetter> letters, DeadLetterFilter filter) {

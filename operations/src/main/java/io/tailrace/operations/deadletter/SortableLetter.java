@@ -1,9 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.DeadLetterLog;
 import io.tailrace.contract.record.Place;
 import java.util.Comparator;
-import java.util.List;
 
 /** A dead letter with its sort key. Parsing the headers at each comparison would dominate a sort. */
 record SortableLetter(DeadLetter letter, String source, long place) {
@@ -23,12 +21,5 @@ record SortableLetter(DeadLetter letter, String source, long place) {
 
     SortableLetter withKey(String key) {
         return key.equals(letter.key()) ? this : new SortableLetter(letter.withKey(key), source, place);
-    }
-
-    static List<DeadLetter> sorted(DeadLetterLog<SortableLetter> log) {
-        return log.live(SortableLetter::withKey).stream()
-                .sorted(REPLAY_ORDER)
-                .map(SortableLetter::letter)
-                .toList();
     }
 }
