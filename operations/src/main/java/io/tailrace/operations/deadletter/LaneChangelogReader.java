@@ -1,10 +1,13 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.deadletter.NewerEventCounter.SourceKey;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -34,6 +38,13 @@ final class LaneChangelogReader {
 
     LaneChangelogReader(String channel) {
         this.channel = channel;
+    }
+
+    /** Creates a consumer for reading one partition after another. Each change of partition waits for the pending fetch. */
+    static KafkaConsumer<byte[], byte[]> createConsumer(KafkaConfig kafka) {
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+        return KafkaClients.consumer(settings);
     }
 
     /** Returns false if the deadline expired before the end was reached. A missing changelog counts as empty. */

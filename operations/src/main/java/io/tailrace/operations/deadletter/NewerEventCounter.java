@@ -1,7 +1,6 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaHeaders;
@@ -69,7 +68,7 @@ final class NewerEventCounter {
             return Map.of();
         }
 
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(ClientSettings.consumer(config.kafka()))) {
+        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
             int partitions = KeyPartitions.originalCount(
                     config, consumer.partitionsFor(rawTopic).size());
             Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();

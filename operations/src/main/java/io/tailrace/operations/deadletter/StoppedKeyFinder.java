@@ -1,7 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -80,7 +78,7 @@ public final class StoppedKeyFinder {
             return StoppedKeys.NONE;
         }
 
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(ClientSettings.consumer(config.kafka()))) {
+        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
             if (consumer.partitionsFor(changelog).isEmpty()) {
                 // The changelog was deleted or is in another cluster. Keys may still be stopped.
                 return new StoppedKeys(Map.of(), false);
