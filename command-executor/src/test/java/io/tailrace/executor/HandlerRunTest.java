@@ -17,7 +17,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.postgresql.jdbc.PgConnection;
 import org.slf4j.MDC;
 
 /** Tests the connection, timeout and context that a command handler receives. */
@@ -65,8 +64,8 @@ class HandlerRunTest {
                         return Result.success();
                     }),
                     EffectHandlers.handler("around", command -> {
-                        // Committing on the driver's class loses the claim, which is reported as a failure.
-                        command.connection().unwrap(PgConnection.class).commit();
+                        // Committing on the unwrapped connection loses the claim, which is reported as a failure.
+                        command.connection().unwrap(Connection.class).commit();
                         return Result.success();
                     }),
                     EffectHandlers.handler("swallows", command -> {

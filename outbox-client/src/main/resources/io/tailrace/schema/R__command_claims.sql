@@ -47,21 +47,13 @@ BEGIN
 END
 $sql$;
 
--- The commands that block later ones of their key: waiting and leased ones, and dead ones that stop the key.
--- A SET clause would prevent inlining, so the operators are qualified instead. Index: (ordering_key, place).
-CREATE OR REPLACE FUNCTION ${schema}.blocking_commands(p_key text) RETURNS TABLE (id uuid, place bigint)
-    LANGUAGE sql STABLE
-AS $sql$
-    SELECT c.id, c.place FROM ${command} c
-     WHERE c.ordering_key OPERATOR(pg_catalog.=) p_key AND c.place IS NOT NULL
-       AND (c.status OPERATOR(pg_catalog.=) 'PENDING' OR c.halts);
-$sql$;
-
--- The first earlier command that blocks the key.
+-- The first earlier command that blocks the key: a pending one, or a dead one that stops the key.
+-- Index: (ordering_key, place).
 CREATE OR REPLACE FUNCTION ${schema}.waiting_before(before_key text, before_place bigint, asking uuid) RETURNS uuid
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT c.id FROM ${schema}.blocking_commands(before_key) c
-     WHERE c.place < before_place AND c.id <> asking
+    SELECT c.id FROM ${command} c
+        WHERE c.ordering_key = before_key AND c.place < before_place
+            AND c.place IS NOT NULL AND (c.status = 'PENDING' OR c.halts) AND c.id <> asking
         ORDER BY c.place LIMIT 1;
 $sql$;
 
@@ -106,8 +98,15 @@ CREATE OR REPLACE FUNCTION ${schema}.claim_command(
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
     c ${command}%ROWTYPE;
+    lim text := p_limit_ms::text;
 BEGIN
-    PERFORM ${schema}.limit_transaction(p_limit_ms);
+    -- A worker that hangs or disappears loses its transaction and its locks.
+    PERFORM set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
+        set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
+        set_config('tcp_keepalives_count', '3', true);
+    IF current_setting('server_version_num')::int >= 170000 THEN
+        PERFORM set_config('transaction_timeout', lim, true);
+    END IF;
 
     IF p_key IS NOT NULL AND NOT pg_try_advisory_xact_lock(${schema}.lock_key('commands', p_source, p_key)) THEN
         verdict := 'BUSY';
@@ -308,7 +307,7 @@ BEGIN
 END
 $sql$;
 
--- claim_command calls these functions with the caller's privileges, so running executors need the grant in this transaction.
+-- claim_command calls await_callers with the caller's privileges, so running executors need the grant in this transaction.
 DO $sql$
 DECLARE
     claimer text;
@@ -318,8 +317,7 @@ BEGIN
           FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace, pg_catalog.aclexplode(f.proacl) a
          WHERE n.nspname = ${schema_text} AND f.proname = 'claim_command'
     LOOP
-        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.await_callers(uuid), %1$I.blocking_commands(text) TO %2$s',
-                                  ${schema_text}, claimer);
+        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.await_callers(uuid) TO %s', ${schema_text}, claimer);
     END LOOP;
 END
 $sql$;

@@ -15,31 +15,6 @@ CREATE OR REPLACE FUNCTION ${schema}.delivery_wait(instant timestamptz) RETURNS 
     END;
 $sql$;
 
--- Ensures that a worker that hangs or disappears loses its transaction and its locks. Command claims use this too.
-CREATE OR REPLACE FUNCTION ${schema}.limit_transaction(p_limit_ms integer) RETURNS void
-    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp
-AS $sql$
-DECLARE
-    lim text := p_limit_ms::text;
-BEGIN
-    PERFORM set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
-        set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
-        set_config('tcp_keepalives_count', '3', true);
-    IF current_setting('server_version_num')::int >= 170000 THEN
-        PERFORM set_config('transaction_timeout', lim, true);
-    END IF;
-END
-$sql$;
-
--- Raises SQLSTATE TR001, so that the server skips a COMMIT that was sent together with a failed completion.
-CREATE OR REPLACE FUNCTION ${schema}.raise_claim_lost() RETURNS void
-    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp
-AS $sql$
-BEGIN
-    RAISE 'tailrace: the claim is lost' USING ERRCODE = 'TR001';
-END
-$sql$;
-
 -- The first earlier event that blocks the key: a pending one, or a dead one that stops the key.
 -- Index: (subscription, source, ordering_key, place).
 CREATE OR REPLACE FUNCTION ${schema}.delivery_before(p_subscription text, p_source text, p_key text, p_place bigint, p_asking uuid) RETURNS uuid
@@ -70,8 +45,15 @@ CREATE OR REPLACE FUNCTION ${schema}.claim_delivery(
 DECLARE
     d ${schema}.delivery%ROWTYPE;
     known boolean;
+    lim text := p_limit_ms::text;
 BEGIN
-    PERFORM ${schema}.limit_transaction(p_limit_ms);
+    -- A worker that hangs or disappears loses its transaction and its locks.
+    PERFORM set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
+        set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
+        set_config('tcp_keepalives_count', '3', true);
+    IF current_setting('server_version_num')::int >= 170000 THEN
+        PERFORM set_config('transaction_timeout', lim, true);
+    END IF;
 
     verdict := 'BUSY';
     IF p_key IS NOT NULL AND NOT pg_try_advisory_xact_lock(${schema}.lock_key(p_subscription, p_source, p_key)) THEN
@@ -277,22 +259,6 @@ BEGIN
         UPDATE ${schema}.delivery d SET announced_at = clock_timestamp()
             WHERE d.subscription = p_subscription AND d.event_id = p_ids[i] AND d.turn = p_turns[i] AND d.status = 'DEAD'
                 AND d.announced_at IS NULL;
-    END LOOP;
-END
-$sql$;
-
--- The claims call these functions with the caller's privileges, so running executors need the grant in this transaction.
-DO $sql$
-DECLARE
-    claimer text;
-BEGIN
-    FOR claimer IN
-        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-          FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace, pg_catalog.aclexplode(f.proacl) a
-         WHERE n.nspname = ${schema_text} AND f.proname IN ('claim_command', 'claim_delivery')
-    LOOP
-        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.limit_transaction(integer), %1$I.raise_claim_lost() TO %2$s',
-                                  ${schema_text}, claimer);
     END LOOP;
 END
 $sql$;

@@ -68,7 +68,6 @@ class UpgradeTest {
             SchemaJdbc.run(connection, """
                     GRANT USAGE ON SCHEMA tailrace TO %1$s;
                     GRANT INSERT ON tailrace.outbox TO %1$s;
-                    GRANT SELECT ON tailrace.internal_command TO %1$s;
                     GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO %1$s;
                     GRANT EXECUTE ON FUNCTION tailrace.emit TO PUBLIC;
                     REVOKE EXECUTE ON FUNCTION tailrace.millis FROM PUBLIC""".formatted(executor));
@@ -82,7 +81,6 @@ class UpgradeTest {
             SchemaJdbc.run(connection, "SET ROLE " + executor);
             SchemaJdbc.run(connection, """
                     SELECT tailrace.await_callers(gen_random_uuid()), tailrace.complete_delivery('a', gen_random_uuid());
-                    SELECT tailrace.limit_transaction(60000), tailrace.waiting_before('k', 1, gen_random_uuid());
                     SELECT tailrace.cancel_command(scheduled) FROM tailrace.schedule_command('a', 'd');
                     INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', '2001-01-01')""");
         } finally {

@@ -26,8 +26,7 @@ record DatabaseRequirements(
             List.of(
                     "claim_command(uuid,text,text,bigint,integer,bigint,boolean,integer)",
                     "renew_external(uuid,integer,uuid,bigint)",
-                    "wake_held(integer)",
-                    "blocking_commands(text)"),
+                    "wake_held(integer)"),
             "",
             "commands would be treated as deleted");
 
@@ -40,15 +39,13 @@ record DatabaseRequirements(
             "; the inbox alone is not enough for a subscription",
             "events would be handled again");
 
-    private static final List<String> COMMON_FUNCTIONS = List.of(
+    private static final List<String> PAUSE_FUNCTIONS = List.of(
             "held_names(text)",
             "hold_name(text,text,text,text,text,bigint)",
             "release_name(text,text,text)",
             "wake_held(text,integer)",
             "probe_held(text,text,bigint)",
-            "put_off_probe(text,text,bigint)",
-            "limit_transaction(integer)",
-            "raise_claim_lost()");
+            "put_off_probe(text,text,bigint)");
 
     /**
      * Finds conditions that break a claim or hide its row. {@code transaction_timeout} is checked because it is the
@@ -87,7 +84,7 @@ record DatabaseRequirements(
     List<String> findUnmet(Connection connection, RowTable rows) throws SQLException {
         String schema = TableNames.quoted(rows.names.schema());
         List<String> all =
-                Stream.concat(functions.stream(), COMMON_FUNCTIONS.stream()).toList();
+                Stream.concat(functions.stream(), PAUSE_FUNCTIONS.stream()).toList();
         List<String> problems = Sql.one(
                 connection,
                 REQUIREMENTS_QUERY,

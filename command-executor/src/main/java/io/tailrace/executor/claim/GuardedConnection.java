@@ -4,32 +4,24 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.sql.Array;
 import java.sql.CallableStatement;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Savepoint;
 import java.sql.Statement;
-import java.sql.Wrapper;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.PGStatement;
-import org.postgresql.core.BaseConnection;
 
 /**
  * Wraps a handler's JDBC connection so that the handler cannot end the transaction or change the session. Both JDBC
  * methods and SQL statements are checked; savepoints are allowed. PostgreSQL itself prevents functions and DO blocks
  * from ending the transaction.
  *
- * <p>A handler can bypass the checks by unwrapping to a driver class. Completion then finds the claim lost, but writes
+ * <p>A handler can bypass the checks through the driver's classes. Completion then finds the claim lost, but writes
  * already committed are repeated by the next attempt. Not thread-safe; call {@link #invalidate} on the handler's thread.
  */
 public final class GuardedConnection {
@@ -49,24 +41,12 @@ public final class GuardedConnection {
             "beginRequest",
             "endRequest");
 
-    /** The interfaces from which a caller can reach the connection. */
-    private static final List<Class<?>> GUARDED_TYPES = List.of(
-            Connection.class,
-            BaseConnection.class,
-            Statement.class,
-            PreparedStatement.class,
-            CallableStatement.class,
-            PGStatement.class,
-            ResultSet.class,
-            Array.class,
-            DatabaseMetaData.class);
-
     private final Connection handlerConnection;
     private volatile boolean invalidated;
 
     /** Guards a connection that is in a transaction. */
     public GuardedConnection(Connection delegate) {
-        this.handlerConnection = (Connection) guard(delegate);
+        this.handlerConnection = proxy(Connection.class, new Guard(delegate, null));
     }
 
     public Connection handlerConnection() {
@@ -78,61 +58,64 @@ public final class GuardedConnection {
         invalidated = true;
     }
 
-    private Object guard(Object target) {
-        Class<?>[] types =
-                GUARDED_TYPES.stream().filter(type -> type.isInstance(target)).toArray(Class<?>[]::new);
-        return types.length == 0
-                ? target
-                : Proxy.newProxyInstance(GuardedConnection.class.getClassLoader(), types, new Guard(target));
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(
+                Proxy.newProxyInstance(GuardedConnection.class.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    /** The driver needs its own objects as arguments, for example to send an array in binary form. */
-    private static Object unguarded(Object argument) {
-        return argument instanceof Proxy && Proxy.getInvocationHandler(argument) instanceof Guard guard
-                ? guard.delegate
-                : argument;
-    }
-
+    /** Intercepts calls to the connection and to its statements and metadata. */
     private final class Guard implements InvocationHandler {
 
         private final Object delegate;
+        private final @Nullable Connection guarded;
 
-        private Guard(Object delegate) {
+        private Guard(Object delegate, @Nullable Connection guarded) {
             this.delegate = delegate;
+            this.guarded = guarded;
         }
 
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
             String name = method.getName();
-            if (invalidated && method.getDeclaringClass() != Object.class) {
+            if (method.getDeclaringClass() == Object.class) {
+                return invokeObjectMethod(proxy, name, arguments);
+            }
+            if (invalidated) {
                 throw new SQLException("this connection cannot be used after its handler has returned", "08003");
             }
             if (delegate instanceof Connection) {
                 checkMethod(name, arguments);
             }
-            if (name.equals("getConnection")) {
-                return handlerConnection;
+            if (name.equals("getConnection") && guarded != null) {
+                return guarded;
             }
             if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
                 checkSql(sql);
             }
-            Object[] plain = arguments == null ? new Object[0] : arguments;
-            Arrays.setAll(plain, index -> unguarded(plain[index]));
             Object result;
             try {
-                result = method.invoke(delegate, plain);
+                result = method.invoke(delegate, arguments);
             } catch (InvocationTargetException e) {
                 throw e.getCause() == null ? e : e.getCause();
             }
-            return result instanceof Wrapper || result instanceof Array ? guardResult(result, plain) : result;
+            return wrapResult(proxy, result);
         }
 
-        /** {@code unwrap} and {@code getObject} may ask for a class of the driver, which no proxy can extend. */
-        private Object guardResult(Object result, Object[] arguments) {
-            Object guarded = guard(result);
-            boolean needsClass =
-                    Stream.of(arguments).anyMatch(each -> each instanceof Class<?> type && !type.isInstance(guarded));
-            return needsClass ? result : guarded;
+        private @Nullable Object wrapResult(Object proxy, @Nullable Object result) {
+            Connection connection = guarded != null ? guarded : (Connection) proxy;
+            if (result instanceof CallableStatement) {
+                return proxy(CallableStatement.class, new Guard(result, connection));
+            }
+            if (result instanceof PreparedStatement) {
+                return proxy(PreparedStatement.class, new Guard(result, connection));
+            }
+            if (result instanceof Statement && delegate instanceof Connection) {
+                return proxy(Statement.class, new Guard(result, connection));
+            }
+            if (result instanceof DatabaseMetaData) {
+                return proxy(DatabaseMetaData.class, new Guard(result, connection));
+            }
+            return result;
         }
 
         private static void checkMethod(String method, Object @Nullable [] arguments) throws SQLException {
@@ -169,6 +152,14 @@ public final class GuardedConnection {
         private static SQLException sessionStateError(String operation, String advice) {
             return new SQLFeatureNotSupportedException(
                     operation + " is refused: it would affect later commands on this pooled connection; " + advice);
+        }
+
+        private @Nullable Object invokeObjectMethod(Object proxy, String method, Object @Nullable [] arguments) {
+            return switch (method) {
+                case "equals" -> arguments != null && proxy == arguments[0];
+                case "hashCode" -> System.identityHashCode(proxy);
+                default -> "guarded " + delegate;
+            };
         }
 
         private static SQLException transactionControlError(String operation) {

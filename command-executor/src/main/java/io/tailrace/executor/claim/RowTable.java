@@ -34,13 +34,14 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     private static final String RELEASE = "RELEASE " + SAVEPOINT;
 
-    /** The SQLSTATE of {@code raise_claim_lost}. */
-    private static final String CLAIM_LOST = "TR001";
+    /** PostgreSQL quotes this text in its error, in every language. */
+    private static final String CLAIM_LOST = "tailrace: the claim is lost";
 
     private static final String NO_SAVEPOINT = "3B001";
 
-    /** Turns false into an error, so that the server does not reach the COMMIT. */
-    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT %s() WHERE NOT %s; COMMIT";
+    /** Turns false into an error, so that the server does not reach the COMMIT. The timestamp prevents constant folding. */
+    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT CASE WHEN %s THEN true ELSE ('" + CLAIM_LOST
+            + " at ' || clock_timestamp())::boolean END; COMMIT";
 
     private static final String REFUND = """
             UPDATE %1$s c
@@ -88,7 +89,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         this.limitMillis = Math.toIntExact(limit.toMillis());
         this.rowCondition = rowCondition;
         this.complete = "SELECT " + completion;
-        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(names.qualified("raise_claim_lost"), completion);
+        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
     }
 
     /** Returns the unmet database requirements, each with its fix. */
@@ -316,7 +317,8 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
             Sql.run(connection, sql, parameters);
             return true;
         } catch (SQLException error) {
-            if (NO_SAVEPOINT.equals(error.getSQLState()) || CLAIM_LOST.equals(error.getSQLState())) {
+            if (NO_SAVEPOINT.equals(error.getSQLState())
+                    || String.valueOf(error.getMessage()).contains(CLAIM_LOST)) {
                 return false;
             }
             throw error;

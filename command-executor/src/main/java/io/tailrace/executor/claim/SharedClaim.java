@@ -23,16 +23,22 @@ public final class SharedClaim {
     private static final int MAX_ROW_BYTES = 16 * 1024;
 
     /**
-     * Two shared transactions may lock the application's rows in opposite order,
+     * The limits of {@code claim_command}. Two shared transactions may lock the application's rows in opposite order,
      * and the lock timeout ends that sooner than deadlock detection.
      */
     private static final String LOCK_KEYS = """
             SELECT ARRAY(SELECT k FROM unnest(?::text[]) k WHERE pg_try_advisory_xact_lock(%1$s('commands', ?::text, k))),
                    pg_current_xact_id()::text::bigint,
-                   %2$s(?), set_config('lock_timeout', '100', true)""";
+                   set_config('idle_in_transaction_session_timeout', '%2$s', true), set_config('statement_timeout', '%2$s', true),
+                   set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
+                   set_config('tcp_keepalives_count', '3', true), set_config('lock_timeout', '100', true),
+                   CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
+                        THEN set_config('transaction_timeout', '%2$s', true) END""";
 
-    /** ORDER BY makes the planner use the index even without statistics. */
-    private static final String KEY_IS_FREE = "(SELECT place FROM %s(c.ordering_key) ORDER BY place LIMIT 1) IS NULL";
+    /** A leased row has a place too. Index: (ordering_key, place). */
+    private static final String KEY_IS_FREE = """
+            (SELECT w.place FROM %1$s w WHERE w.ordering_key = c.ordering_key AND w.place IS NOT NULL
+                AND (w.status = 'PENDING' OR w.halts) ORDER BY w.place LIMIT 1) IS NULL""";
 
     /** A statement of its own, so that its snapshot is newer than the key locks. The lateral join forces a lookup by id. */
     private static final String LOCK_ROWS = """
@@ -63,7 +69,6 @@ public final class SharedClaim {
 
     private final Connection connection;
     private final String table;
-    private final String keyIsFree;
     private final long xid;
     private final Map<UUID, LockedRow> rows = new HashMap<>();
     private final List<String> takenVersions = new ArrayList<>();
@@ -76,7 +81,6 @@ public final class SharedClaim {
     public SharedClaim(Connection connection, RowTable commands, List<ClaimRequest> requests) throws SQLException {
         this.connection = connection;
         this.table = commands.table;
-        this.keyIsFree = KEY_IS_FREE.formatted(commands.names.qualified("blocking_commands"));
         Object[] keys = requests.stream()
                 .map(ClaimRequest::orderingKey)
                 .filter(Objects::nonNull)
@@ -84,18 +88,16 @@ public final class SharedClaim {
                 .toArray();
         LockedKeys locked = Sql.one(
                 connection,
-                LOCK_KEYS.formatted(
-                        commands.names.qualified("lock_key"), commands.names.qualified("limit_transaction")),
+                LOCK_KEYS.formatted(commands.names.qualified("lock_key"), commands.limitMillis),
                 row -> new LockedKeys(List.of((String[]) row.getArray(1).getArray()), row.getLong(2)),
                 connection.createArrayOf("text", keys),
-                requests.get(0).source(),
-                commands.limitMillis);
+                requests.get(0).source());
         this.xid = locked.xid();
         List<ClaimRequest> free = requests.stream()
                 .filter(request ->
                         request.orderingKey() == null || locked.keys().contains(request.orderingKey()))
                 .toList();
-        String sql = LOCK_ROWS.formatted(table, MAX_ROW_BYTES, keyIsFree);
+        String sql = LOCK_ROWS.formatted(table, MAX_ROW_BYTES, KEY_IS_FREE.formatted(table));
         Sql.list(connection, sql, SharedClaim::readRow, Sql.array(connection, "uuid", free, ClaimRequest::id))
                 .forEach(row -> rows.put(row.id(), row));
     }
@@ -119,7 +121,7 @@ public final class SharedClaim {
     public boolean completeAndCommit() throws SQLException {
         // A plan that is cached while the table is small would scan it for ever.
         Sql.run(connection, "SET LOCAL enable_seqscan = off");
-        String sql = COMPLETE.formatted(table, keyIsFree) + "; SET LOCAL enable_seqscan TO DEFAULT";
+        String sql = COMPLETE.formatted(table, KEY_IS_FREE.formatted(table)) + "; SET LOCAL enable_seqscan TO DEFAULT";
         if (Sql.run(connection, sql, connection.createArrayOf("text", takenVersions.toArray()), xid)
                 != takenVersions.size()) {
             return false;

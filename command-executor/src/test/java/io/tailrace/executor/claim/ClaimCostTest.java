@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.Claim.Verdict;
-import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -95,17 +94,6 @@ class ClaimCostTest {
             }
             connection.commit();
             assertThat(indexReads(connection) - before).isLessThan(100);
-        }
-    }
-
-    /** Otherwise each order check would read all waiting rows of its key. */
-    @Test
-    void plannerInlinesBlockingCommands(Stack stack) throws Exception {
-        try (Connection connection = stack.connect()) {
-            String explain =
-                    "EXPLAIN (FORMAT JSON) SELECT * FROM tailrace.blocking_commands('k') ORDER BY place LIMIT 1";
-            String plan = Sql.one(connection, explain, row -> row.getString(1));
-            assertThat(plan).contains("Index Scan");
         }
     }
 
