@@ -12,6 +12,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Builds the base settings of Kafka clients. Settings that the delivery guarantees need override the user's properties. */
 public final class ClientSettings {
 
+    /**
+     * The default {@code retry.backoff.ms} of producers that commit often. The broker rejects a transaction's requests
+     * until it has finished the previous one, and Kafka's default would then delay all rows by 100 ms.
+     */
+    public static final int TRANSACTION_RETRY_MILLIS = 5;
+
     private ClientSettings() {}
 
     /**

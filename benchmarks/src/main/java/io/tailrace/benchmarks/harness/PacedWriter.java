@@ -7,6 +7,7 @@ import io.tailrace.embedded.harness.Wait;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -61,7 +62,10 @@ final class PacedWriter {
 
     private void write() throws SQLException {
         try (Connection connection = sql.connect();
-                PreparedStatement statement = connection.prepareStatement(write)) {
+                PreparedStatement statement = connection.prepareStatement(write);
+                Statement setup = connection.createStatement()) {
+            // The server would otherwise plan each generate_series anew, on the cores that are being measured.
+            setup.execute("SET plan_cache_mode = force_generic_plan");
             connection.setAutoCommit(false);
             while (threads.isRunning()) {
                 long transaction = nextTransaction.getAndIncrement();

@@ -55,6 +55,7 @@ public final class RawProducer implements AutoCloseable {
         settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
         // Fills batches without adding latency, because a commit flushes immediately.
         settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);
+        settings.putIfAbsent(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, ClientSettings.TRANSACTION_RETRY_MILLIS);
         // A long outage fails the batch and restarts the run, so that a stop never waits for more than one attempt.
         settings.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, 60_000);
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
