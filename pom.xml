@@ -769,6 +769,14 @@
       </properties>
     </profile>
 
+    <!-- Used by distribution/build: adds the packages -->
+    <profile>
+      <id>distribution</id>
+      <modules>
+        <module>distribution</module>
+      </modules>
+    </profile>
+
     <!-- -Plong: also runs the tests that are too slow for every change -->
     <profile>
       <id>long</id>

@@ -1,14 +1,11 @@
-# Functions that find Java and Maven and build a module. Sourced by ./tailrace and ./benchmarks/run, which set:
+# Functions that find Java and start Tailrace, from a checkout or a package. The caller sets:
 #
-#   home     the root of the repository
-#   module   the module to build
-#   lib      the directory of the built jars
-#   stamp    a marker file in lib, so that it is deleted together with the jars
+#   home     the root of the checkout or package
+#   lib      the directory of the jars
 #
-# shellcheck shell=sh disable=SC2154  # the caller sets these variables
+# shellcheck shell=sh disable=SC2119,SC2120,SC2154,SC3067  # the caller sets these variables; dash, bash and BusyBox have test -O
 
 min_java=17
-min_maven=3.8
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -25,6 +22,13 @@ on_macos() { [ "$(uname -s)" = Darwin ]; }
 
 # Prints the feature release: 17 for "17.0.1", 8 for "1.8.0". Prints nothing if the argument is not a JVM.
 java_version() {
+    # Reading the release file saves starting a JVM. A wrapper script has no such file.
+    binary=$(readlink -f "$1" 2>/dev/null) || binary=$1
+    release=$(sed -n 's/^JAVA_VERSION="\(1\.\)\{0,1\}\([0-9]*\).*/\2/p' "${binary%/bin/java}/release" 2>/dev/null) || true
+    if [ -n "$release" ]; then
+        printf '%s\n' "$release"
+        return
+    fi
     "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = \(1\.\)\{0,1\}\([0-9]*\).*/\2/p'
 }
 
@@ -94,79 +98,129 @@ no_java() {
     fi
 }
 
-find_maven() {
-    for candidate in \
-        "$(command -v mvn 2>/dev/null || true)" \
-        "${MAVEN_HOME:+$MAVEN_HOME/bin/mvn}" \
-        "${M2_HOME:+$M2_HOME/bin/mvn}" \
-        /usr/share/maven/bin/mvn \
-        /opt/maven/bin/mvn \
-        /opt/homebrew/bin/mvn \
-        /usr/local/bin/mvn \
-        "${HOME:-/nonexistent}"/.sdkman/candidates/maven/current/bin/mvn; do
-        if [ -z "$candidate" ] || [ ! -x "$candidate" ]; then
-            continue
-        fi
-        version=$("$candidate" -v 2>/dev/null | sed -n 's/.*Apache Maven \([0-9]*\)\.\([0-9]*\).*/\1 \2/p')
-        major=${version%% *}
-        minor=${version##* }
-        [ -n "$version" ] || continue
-        if [ "$major" -gt 3 ] || { [ "$major" -eq 3 ] && [ "$minor" -ge 8 ]; }; then
-            printf '%s\n' "$candidate"
-            return 0
+# The program name for help examples: the bare name if the launcher is on the PATH.
+called=$0
+if [ "$(command -v "${0##*/}" 2>/dev/null || true)" = "$0" ]; then
+    called=${0##*/}
+fi
+
+# Java silently ignores a missing class path entry, which would leave commands without their handlers.
+check_class_path() {
+    rest=${TAILRACE_CLASSPATH:-}:
+    while [ -n "$rest" ]; do
+        entry=${rest%%:*}
+        rest=${rest#*:}
+        case $entry in
+            '*') path=. ;;
+            */'*') path=${entry%'*'} ;;
+            *) path=$entry ;;
+        esac
+        if [ -n "$entry" ] && [ ! -e "$path" ]; then
+            die "TAILRACE_CLASSPATH names $entry, which does not exist."
         fi
     done
-    return 1
 }
 
-no_maven() {
-    say "Tailrace is built by Maven, version $min_maven or newer. None was found in PATH or the usual directories."
+# Prints a checksum that changes when a jar or Java is replaced. The JVM's own check is not enough: it compares sizes and
+# modification times, and all packages have the same modification times.
+installation_checksum() {
     if on_macos; then
-        die "Install it, for example:  brew install maven"
+        files=$(/usr/bin/stat -L -f '%N %i %z %Fc' "$java" "$lib"/*.jar) || return 1
     else
-        die "Install it, for example:  apt-get install maven   (Debian, Ubuntu)"
+        files=$(TZ=UTC LC_ALL=C stat -L -c '%n %i %s %z' "$java" "$lib"/*.jar) || return 1
     fi
+    printf '%s' "$files" | cksum
 }
 
-# Directories are checked too, because only their timestamps reveal a deleted file.
-is_built() {
-    [ -f "$stamp" ] || return 1
-    changed=$(cd "$home" && find pom.xml .mvn ./*/pom.xml ./*/src/main -newer "$stamp" -print 2>/dev/null | head -n 1)
-    [ -z "$changed" ]
-}
-
-# Sets JAVA_HOME, found and maven.
-find_build_tools() {
-    found=$(find_java jdk) || no_java 'a JDK'
-    JAVA_HOME=$(java_home_of "${found#* }")
-    export JAVA_HOME
-    maven=$(find_maven) || no_maven
-}
-
-# Builds the module and its dependencies.
-build() {
-    for place in "$home/$module" "$home/$module/target"; do
-        if [ -e "$place" ] && [ ! -w "$place" ]; then
-            die "Tailrace must be built first, and this user cannot write to $place. Run it once as the owner, or use a copy of your own."
-        fi
+# Sets cache to this installation's directory for class data, and creates it. The JVM executes what it finds there, so
+# this fails unless only the user can write to it.
+open_cache() {
+    base=${XDG_CACHE_HOME:-${HOME:+$HOME/.cache}}
+    # The JVM interprets colons and percent signs in these paths.
+    case $base in '' | [!/]* | *[:%]*) return 1 ;; esac
+    caches=$base/tailrace-classes
+    for directory in "$base" "$caches"; do
+        # Under sudo, HOME can be another user's.
+        [ -d "$directory" ] || { [ -O "${directory%/*}" ] && mkdir -m 700 "$directory"; } || return 1
+        [ -O "$directory" ] || return 1
     done
-    find_build_tools
-    log=$(mktemp "${TMPDIR:-/tmp}/tailrace-build.XXXXXX")
-    if [ -d "$lib" ]; then
-        say "Building $module again with $maven and JDK ${found%% *}: the sources have changed."
-    else
-        say "Building $module with $maven and JDK ${found%% *}; the first build downloads libraries and takes a few minutes."
+    exposed=$(find -H "$base" "$caches" -prune \( -perm -020 -o -perm -002 \)) && [ -z "$exposed" ] || return 1
+    installation=$(printf '%s' "$java:$lib" | cksum) && checksum=$(installation_checksum) || return 1
+    cache=$caches/${installation%% *}-${checksum%% *}
+    if [ ! -d "$cache" ]; then
+        find "$caches"/*-* -prune \( -name "${installation%% *}-*" -o -mtime +30 \) ! -name "${cache##*/}" -exec rm -rf {} +
+        mkdir -m 700 "$cache"
     fi
-    started=$(date +%s)
-    # Take the timestamp first, so that a file saved during the build triggers another build.
-    before=$log.before
-    : >"$before"
-    if ! (cd "$home" && "$maven" -B -q -ntp -Dquick -Dmaven.test.skip=true -pl "$module" -am package) >"$log" 2>&1; then
-        cat "$log" >&2
-        rm -f "$before"
-        die "The build failed; its output is above and in $log."
+    [ -O "$cache" ]
+}
+
+# Builds one archive from all class lists. The last line of a list can be incomplete, and ids hold only within a list.
+build_archive() {
+    cd "$cache" || return
+    for list in ./*.classes; do
+        sed -e '$d' -e '/ source: /d' -e 's/ id: .*//' "$list"
+    done | awk '!seen[$0]++' >"$$.list"
+    nice "$java" -Xshare:dump -Xmx512m "$native_access" "-XX:SharedClassListFile=$$.list" "-XX:SharedArchiveFile=$$.jsa" \
+        -cp "$lib/*" && mv -f "$$.jsa" classes.jsa
+    rm -f "$$.list" "$$.jsa"
+}
+
+# Prepares class data sharing for the given command line, and sets archive and class_list where they apply.
+# The first successful run of a verb lists the classes that it loads; see ClassList.java. The next run adds them to the
+# archive in a background process, which therefore cannot delay a verb or change its result.
+share_classes() {
+    # Agents and other JVM options can conflict with an archive.
+    for option in ${TAILRACE_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${_JAVA_OPTIONS:-}; do
+        case $option in -D* | -Xm*) ;; *) return ;; esac
+    done
+    verb=${1:-help}
+    case " $* " in *' -h '* | *' --help '*) verb=help ;; esac
+    case $verb in run | dev | demo | prove | *[!A-Za-z-]*) return ;; esac
+    open_cache || return
+    outdated=false
+    for list in "$cache"/*.new; do
+        [ -f "$list" ] && mv -f "$list" "${list%.new}.classes" && outdated=true
+    done
+    if $outdated; then
+        (exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- && build_archive) &
     fi
-    mv -f "$before" "$stamp"
-    rm -f "$log"
-    say "Built in $(($(date +%s) - started)) s."
+    [ ! -f "$cache/classes.jsa" ] || archive=$cache/classes.jsa
+    [ -f "$cache/$verb.classes" ] || [ ! -w "$cache" ] || class_list=$cache/$verb.$$
+}
+
+# Replaces the shell with Tailrace.
+launch() {
+    found=$(find_java) || no_java 'Java'
+    java=${found#* }
+    version=${found%% *}
+
+    # Long-running verbs use the default collector. Short ones start faster with the serial collector and only C1.
+    case ${1:-} in
+        dev | demo) options='-Xmx1g' ;;
+        run) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
+        *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
+    esac
+    # Newer JVMs warn about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.
+    native_access=--enable-native-access=ALL-UNNAMED
+    options="$options $native_access"
+    if [ "$version" -ge 23 ]; then
+        options="$options --sun-misc-unsafe-memory-access=allow"
+    fi
+    terminal=false
+    [ ! -t 1 ] || terminal=true
+    use_utf8
+    check_class_path
+
+    archive='' class_list=''
+    share_classes "$@" 2>/dev/null || true
+    set -- io.tailrace.cli.Tailrace "$@"
+    # The JVM ignores a damaged or unsuitable archive, but would log that to standard output.
+    [ -z "$archive" ] || set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces -Xlog:disable "$@"
+    [ -z "$class_list" ] || set -- "-XX:DumpLoadedClassList=$class_list" "-Dtailrace.class-list=$class_list" "$@"
+
+    # Java expands the wildcard, not the shell.
+    CLASSPATH="$lib/*${TAILRACE_CLASSPATH:+:$TAILRACE_CLASSPATH}"
+    export CLASSPATH
+    # shellcheck disable=SC2046,SC2086  # word splitting is intended
+    exec "$java" $(not_replaced $options) "-Dtailrace.called=$called" "-Dtailrace.terminal=$terminal" ${TAILRACE_JAVA_OPTS:-} "$@"
 }

@@ -21,6 +21,7 @@ import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.Verb;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
@@ -28,6 +29,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** The main class and root command of the {@code tailrace} command line. */
@@ -38,21 +40,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
             ""
         },
         versionProvider = Tailrace.VersionProvider.class,
-        subcommands = {
-            DemoVerb.class,
-            ProveVerbs.class,
-            DevVerb.class,
-            RunVerb.class,
-            DbVerbs.class,
-            EngineVerbs.class,
-            RoutesVerbs.class,
-            DlqVerbs.class,
-            CommandsVerbs.class,
-            SubscriptionsVerbs.class,
-            StatusVerb.class,
-            ConfigVerbs.class,
-            HelpCommand.class
-        },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:done",
@@ -73,6 +60,23 @@ import picocli.CommandLine.Model.UsageMessageSpec;
         })
 final class Tailrace extends Verb {
 
+    private static final List<Class<?>> VERBS = List.of(
+            DemoVerb.class,
+            ProveVerbs.class,
+            DevVerb.class,
+            RunVerb.class,
+            DbVerbs.class,
+            EngineVerbs.class,
+            RoutesVerbs.class,
+            DlqVerbs.class,
+            CommandsVerbs.class,
+            SubscriptionsVerbs.class,
+            StatusVerb.class,
+            ConfigVerbs.class,
+            HelpCommand.class);
+
+    private static final Set<String> ROOT_OPTIONS = Set.of("-h", "--help", "-V", "--version");
+
     private static final int HELP_WIDTH = 120;
 
     /** Verbs that keep Kafka client logging enabled. */
@@ -82,12 +86,18 @@ final class Tailrace extends Verb {
         // Some locales format numbers with digits and separators that SQL and scripts cannot parse.
         Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
         StandardOutput out = new StandardOutput();
-        int code = commandLine().setOut(out.writer()).execute(arguments);
+        int code = commandLine(arguments).setOut(out.writer()).execute(arguments);
+        ClassList.finish(code == ExitCodes.OK);
         GracefulShutdown.exit(out.tryFlush() ? code : Math.max(code, ExitCodes.FAILED));
     }
 
-    static CommandLine commandLine() {
+    /** Builds a parser with the verbs that the arguments need, because loading all is slow. No arguments select all. */
+    static CommandLine commandLine(String... arguments) {
         CommandLine line = new CommandLine(new Tailrace());
+        boolean isRootOnly = arguments.length == 1 && ROOT_OPTIONS.contains(arguments[0]);
+        for (Class<?> verb : arguments.length == 0 ? VERBS : verbsFor(arguments[0])) {
+            line.addSubcommand(isRootOnly ? summary(verb.getAnnotation(Command.class)) : verb);
+        }
         line.setCommandName(ProgramName.get());
         completeHelp(line);
         return line.registerConverter(UUID.class, Tailrace::parseRowId)
@@ -96,6 +106,23 @@ final class Tailrace extends Verb {
                 .setExecutionStrategy(Tailrace::execute)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpWidth(HELP_WIDTH);
+    }
+
+    private static List<Class<?>> verbsFor(String name) {
+        for (Class<?> verb : VERBS) {
+            if (verb != HelpCommand.class
+                    && verb.getAnnotation(Command.class).name().equals(name)) {
+                return List.of(verb);
+            }
+        }
+        return VERBS;
+    }
+
+    /** Returns as much of a verb as the root command's help shows. */
+    private static CommandSpec summary(Command verb) {
+        CommandSpec summary = CommandSpec.create().name(verb.name()).aliases(verb.aliases());
+        summary.usageMessage().header(verb.header()).description(verb.description());
+        return summary;
     }
 
     /** Adds the "Examples" heading and the invoked program name to the help of a verb and its subcommands. */
@@ -119,6 +146,11 @@ final class Tailrace extends Verb {
     private static int execute(CommandLine.ParseResult parsed) {
         if (parsed.originalArgs().stream().anyMatch(LocaleCharset::isLossy)) {
             throw new UsageError("an argument " + LocaleCharset.ADVICE);
+        }
+        // Help does not need the logging system, which is slow to start.
+        Integer helpExitCode = CommandLine.executeHelpRequest(parsed);
+        if (helpExitCode != null) {
+            return helpExitCode;
         }
         boolean isLongRunning = parsed.hasSubcommand()
                 && LONG_RUNNING_VERBS.contains(parsed.subcommand().commandSpec().name());

@@ -12,7 +12,7 @@ public final class CliRunner {
     public record CliResult(int exitCode, String out, String err) {}
 
     public static CliResult tailrace(String... arguments) {
-        return run(Tailrace.commandLine(), arguments);
+        return run(Tailrace.commandLine(arguments), arguments);
     }
 
     public static CliResult run(Object verb, String... arguments) {

@@ -191,6 +191,19 @@ class TailraceTest {
                 .isEqualTo(line.parseArgs(current.split(" ")).asCommandLineList());
     }
 
+    @ParameterizedTest
+    @MethodSource("verbs")
+    void lazyLoadingKeepsHelpComplete(CommandLine verb) {
+        String line = (verb.getCommandSpec().qualifiedName() + " --help").substring("tailrace ".length());
+        assertThat(CliRunner.tailrace(line.split(" ")).out()).isEqualTo(verb.getUsageMessage());
+    }
+
+    @Test
+    void loadsOnlyTheRequestedVerb() {
+        assertThat(Tailrace.commandLine("dlq", "list").getSubcommands()).containsOnlyKeys("dlq");
+        assertThat(CliRunner.tailrace("help", "dlq").out()).contains("replay");
+    }
+
     @Test
     void dbScriptNeedsNoDatabase() throws IOException {
         CliResult result = CliRunner.tailrace(

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Locale;
 import java.util.Properties;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -50,7 +49,7 @@ final class PostgresBinaries {
 
     /** The directory that holds {@code postgres}, {@code initdb} and {@code pg_ctl}. */
     static Path directory(String version, ClassLoader archives) {
-        String platform = platform();
+        String platform = ServerPackage.platform();
         Path home = cache().resolve("postgres-" + version + "-" + platform);
         if (!Files.isDirectory(home)) {
             unpack(archives, "postgres-" + platform + ".txz", home);
@@ -75,17 +74,6 @@ final class PostgresBinaries {
         }
         return Directories.createPrivate(
                 Path.of(System.getProperty("java.io.tmpdir"), "tailrace-" + System.getProperty("user.name")));
-    }
-
-    private static String platform() {
-        String name = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
-        String architecture = System.getProperty("os.arch", "").toLowerCase(Locale.ROOT);
-        String os = name.startsWith("linux") ? "linux" : name.startsWith("mac") ? "darwin" : name;
-        return switch (architecture) {
-            case "amd64", "x86_64" -> os + "-x86_64";
-            case "aarch64", "arm64" -> os + "-arm_64";
-            default -> os + "-" + architecture;
-        };
     }
 
     private static void unpack(ClassLoader archives, String archive, Path home) {

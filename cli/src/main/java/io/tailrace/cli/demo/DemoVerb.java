@@ -6,6 +6,7 @@ import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.Verb;
+import io.tailrace.embedded.ServerPackage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -37,6 +38,7 @@ public final class DemoVerb extends Verb.WithOutput {
             throw new UsageError(
                     "the demo requires --once (for a stack that keeps running: " + ProgramName.get() + " dev)");
         }
+        ServerPackage.requireInstalled();
         PrintWriter err = err();
         Path log = Files.createTempFile("tailrace-demo-", ".log");
         CliLogging.redirectTo(log);

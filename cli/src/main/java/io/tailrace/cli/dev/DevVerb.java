@@ -17,6 +17,7 @@ import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
 import io.tailrace.embedded.EmbeddedStartException;
+import io.tailrace.embedded.ServerPackage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;
@@ -62,6 +63,7 @@ public final class DevVerb extends Verb {
 
     @Override
     public Integer call() throws IOException, InterruptedException, SQLException {
+        ServerPackage.requireInstalled();
         try (GracefulShutdown shutdown = GracefulShutdown.install();
                 FileChannel file = openLockFile();
                 FileLock lock = file.tryLock()) {

@@ -32,11 +32,14 @@ public final class ResultPrinter {
     /** Longer table cells are truncated, but only on a terminal. */
     private static final int MAX_CELL_WIDTH = 60;
 
-    /** Prints an empty list as {@code []}, which scripts expect, instead of {@code [ ]}. */
-    private static final ObjectWriter JSON = new ObjectMapper()
-            .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
-                    .withArrayEmptySeparator("")
-                    .withObjectEmptySeparator("")));
+    /** Loads Jackson, which is slow, only when JSON is printed. */
+    private static final class Json {
+        /** Prints an empty list as {@code []}, which scripts expect, instead of {@code [ ]}. */
+        private static final ObjectWriter WRITER = new ObjectMapper()
+                .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
+                        .withArrayEmptySeparator("")
+                        .withObjectEmptySeparator("")));
+    }
 
     @Option(
             names = {"-o", "--output"},
@@ -114,7 +117,7 @@ public final class ResultPrinter {
 
     public void printJson(Object value) {
         try {
-            JSON.without(JsonGenerator.Feature.AUTO_CLOSE_TARGET).writeValue(out(), value);
+            Json.WRITER.without(JsonGenerator.Feature.AUTO_CLOSE_TARGET).writeValue(out(), value);
             out().println();
         } catch (IOException e) {
             throw new IllegalStateException(

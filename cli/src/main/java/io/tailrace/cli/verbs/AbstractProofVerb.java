@@ -5,6 +5,7 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.embedded.Directories;
+import io.tailrace.embedded.ServerPackage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -55,6 +56,7 @@ abstract class AbstractProofVerb extends Verb.WithOutput {
 
     /** Runs the proof and returns the exit code. */
     int prove(Proof proof) throws IOException, SQLException {
+        ServerPackage.requireInstalled();
         Path directory = Files.createTempDirectory("tailrace-proof-");
         PrintWriter err = err();
         CliLogging.redirectTo(directory.resolve("proof.log"));

@@ -1,0 +1,21 @@
+package io.tailrace.cli;
+
+import java.io.File;
+
+/** The list of loaded classes that the JVM writes for the launcher's class data archive; see {@code launch.sh}. */
+final class ClassList {
+
+    private ClassList() {}
+
+    /** Renames {@code <verb>.<pid>} to {@code <verb>.new}, or deletes it: a failed run loads too few classes. */
+    static void finish(boolean succeeded) {
+        String path = System.getProperty("tailrace.class-list");
+        if (path == null) {
+            return;
+        }
+        File list = new File(path);
+        if (!succeeded || !list.renameTo(new File(path.replaceFirst("\\d+$", "new")))) {
+            list.deleteOnExit();
+        }
+    }
+}

@@ -1,0 +1,16 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
+  <id>servers</id>
+  <formats>
+    <format>tar.gz</format>
+  </formats>
+  <baseDirectory>${package.name}</baseDirectory>
+  <fileSets>
+    <fileSet>
+      <directory>${stage}/servers</directory>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
+</assembly>

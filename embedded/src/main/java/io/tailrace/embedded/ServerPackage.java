@@ -1,0 +1,38 @@
+package io.tailrace.embedded;
+
+import java.util.Locale;
+
+/** The package {@code tailrace-servers}, which adds PostgreSQL and the Kafka broker to an installation. */
+public final class ServerPackage {
+
+    private ServerPackage() {}
+
+    /**
+     * Checks that both servers are on the class path. Call this first: other classes cannot be loaded without them.
+     *
+     * @throws EmbeddedStartException with the package to install
+     */
+    public static void requireInstalled() {
+        if (ServerPackage.class.getResource("/kafka/Kafka.class") == null
+                || ServerPackage.class.getResource("/postgres-" + platform() + ".txz") == null) {
+            throw new EmbeddedStartException(
+                    """
+                    The embedded PostgreSQL and Kafka for this platform are not installed.
+                    Unpack tailrace-servers-<version>-%s.tar.gz where you unpacked Tailrace, or install the Debian package tailrace-servers.
+                    They exist for Linux and macOS on amd64 and arm64; see docs/run/install.md.\
+                    """.formatted(platform().replace("x86_64", "amd64").replace("arm_64", "arm64")));
+        }
+    }
+
+    /** The platform as the PostgreSQL archives name it. */
+    static String platform() {
+        String name = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
+        String architecture = System.getProperty("os.arch", "").toLowerCase(Locale.ROOT);
+        String os = name.startsWith("linux") ? "linux" : name.startsWith("mac") ? "darwin" : name;
+        return switch (architecture) {
+            case "amd64", "x86_64" -> os + "-x86_64";
+            case "aarch64", "arm64" -> os + "-arm_64";
+            default -> os + "-" + architecture;
+        };
+    }
+}
