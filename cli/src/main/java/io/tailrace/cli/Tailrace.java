@@ -91,6 +91,11 @@ final class Tailrace extends Verb {
         GracefulShutdown.exit(out.tryFlush() ? code : Math.max(code, ExitCodes.FAILED));
     }
 
+    /** Builds a parser with all verbs. */
+    static CommandLine commandLine() {
+        return commandLine(new String[0]);
+    }
+
     /** Builds a parser with the verbs that the arguments need, because loading all is slow. No arguments select all. */
     static CommandLine commandLine(String... arguments) {
         CommandLine line = new CommandLine(new Tailrace());
