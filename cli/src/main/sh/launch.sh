@@ -165,7 +165,7 @@ build_archive() {
     rm -f "$$.list" "$$.jsa"
 }
 
-# Prepares class data sharing for the given command line, and sets archive and class_list where they apply.
+# Prepares class data sharing for the given command line, and sets archive, class_list and outdated where they apply.
 # The first successful run of a verb lists the classes that it loads; see ClassList.java. The next run adds them to the
 # archive in a background process, which therefore cannot delay a verb or change its result.
 share_classes() {
@@ -177,13 +177,9 @@ share_classes() {
     case " $* " in *' -h '* | *' --help '*) verb=help ;; esac
     case $verb in run | dev | demo | prove | *[!A-Za-z-]*) return ;; esac
     open_cache || return
-    outdated=false
     for list in "$cache"/*.new; do
         [ -f "$list" ] && mv -f "$list" "${list%.new}.classes" && outdated=true
     done
-    if $outdated; then
-        (exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- && build_archive) &
-    fi
     [ ! -f "$cache/classes.jsa" ] || archive=$cache/classes.jsa
     [ -f "$cache/$verb.classes" ] || [ ! -w "$cache" ] || class_list=$cache/$verb.$$
 }
@@ -211,8 +207,12 @@ launch() {
     use_utf8
     check_class_path
 
-    archive='' class_list=''
+    archive='' class_list='' outdated=false
     share_classes "$@" 2>/dev/null || true
+    # Not in share_classes: the job would inherit the shell's saved standard error, and keep the caller's pipe open.
+    if $outdated; then
+        (exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- && build_archive) &
+    fi
     set -- io.tailrace.cli.Tailrace "$@"
     # The JVM ignores a damaged or unsuitable archive, but would log that to standard output.
     [ -z "$archive" ] || set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces -Xlog:disable "$@"
