@@ -17,6 +17,7 @@ import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.SaslConfigs;
@@ -84,7 +85,10 @@ public final class ReloadingCredentials {
         settings.put(CONFIG_SETTING, kafka);
         settings.putIfAbsent(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, ReloadingSslEngineFactory.class);
         if (oauth) {
-            settings.putIfAbsent(SaslConfigs.SASL_OAUTHBEARER_JWT_RETRIEVER_CLASS, TokenRetriever.class);
+            // Clients before 4.1 lack this plug-in, and keep the secret that they started with.
+            if (AdminClientConfig.configNames().contains(SaslConfigs.SASL_OAUTHBEARER_JWT_RETRIEVER_CLASS)) {
+                settings.putIfAbsent(SaslConfigs.SASL_OAUTHBEARER_JWT_RETRIEVER_CLASS, TokenRetriever.class);
+            }
         } else if (usesPassword(settings) && kafka.fromFiles().containsKey(KafkaSecurityValidator.JAAS)) {
             settings.put(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS, PasswordCallbackHandler.class);
         }

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -123,7 +122,8 @@ final class TopicScanner implements AutoCloseable {
     }
 
     @Override
+    @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     public void close() {
-        consumer.close(CloseOptions.timeout(Duration.ofSeconds(1)));
+        consumer.close(Duration.ofSeconds(1));
     }
 }

@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
-import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.ConsumerGroupState;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,6 +102,7 @@ final class SubscriptionPatterns {
         }
     }
 
+    @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private Role findRole(Admin admin) {
         ConsumerGroupDescription described;
         try {
@@ -119,7 +120,7 @@ final class SubscriptionPatterns {
                 return Role.YIELD;
             }
             // During a rebalance the members are listed without partitions.
-            boolean mayRead = described.groupState() != GroupState.STABLE
+            boolean mayRead = described.state() != ConsumerGroupState.STABLE
                     || member.assignment().topicPartitions().stream()
                             .anyMatch(each -> !each.topic().equals(redeliveryTopic));
             if (mayRead && SubscribedTopics.isWider(ours, theirs)) {

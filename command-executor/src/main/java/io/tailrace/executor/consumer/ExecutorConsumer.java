@@ -21,7 +21,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -162,6 +161,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         state.setState(State.STOPPED, "");
     }
 
+    @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private void run() {
         while (!isStopping()) {
             try {
@@ -182,7 +182,7 @@ public final class ExecutorConsumer implements AutoCloseable {
                 } finally {
                     partitions.releaseAll();
                     // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
-                    consumer.close(CloseOptions.timeout(KAFKA_CALL_TIMEOUT));
+                    consumer.close(KAFKA_CALL_TIMEOUT);
                 }
             } catch (InvalidOffsetException | StartRefused gone) {
                 // Offsets or records were lost after startup. The next start reports the loss and its fix.

@@ -24,7 +24,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -162,6 +161,7 @@ public final class SecretScrubber implements AutoCloseable {
         offsetsInitialized = true;
     }
 
+    @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private void consume() throws SQLException {
         KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
         try {
@@ -193,7 +193,7 @@ public final class SecretScrubber implements AutoCloseable {
                 commitOffsets(consumer, advanced, deferred);
             }
         } finally {
-            consumer.close(CloseOptions.timeout(CLOSE_TIMEOUT));
+            consumer.close(CLOSE_TIMEOUT);
         }
     }
 

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.ConsumerGroupState;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /**
@@ -124,15 +124,16 @@ public final class SubscriptionCleaner {
         }
     }
 
+    @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private void refuseIfRunning(Admin admin) {
         // The listing omits groups that ACLs hide. Asking for such a group by name fails instead.
         for (SourceConfig source : config.sources()) {
             AdminCalls.committedOffsets(admin, config.namespace().executorGroup(name, source.name()));
         }
         String prefix = config.namespace().executorGroup(name, "");
-        for (var group : AdminCalls.await(admin.listGroups().all())) {
-            boolean isIdle = group.groupState()
-                    .filter(state -> state == GroupState.EMPTY || state == GroupState.DEAD)
+        for (var group : AdminCalls.await(admin.listConsumerGroups().all())) {
+            boolean isIdle = group.state()
+                    .filter(state -> state == ConsumerGroupState.EMPTY || state == ConsumerGroupState.DEAD)
                     .isPresent();
             if (group.groupId().startsWith(prefix) && !isIdle) {
                 throw new StartRefused(
