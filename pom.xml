@@ -16,6 +16,7 @@
 
   <!-- Pipeline modules in data flow order, followed by tools and tests. -->
   <modules>
+    <module>bom</module>
     <module>contract</module>
     <module>outbox-client</module>
     <module>broker</module>
@@ -41,6 +42,12 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- A module sets this to true to skip dependency analysis. -->
     <analyze.skip>false</analyze.skip>
+    <!-- A module that is not a library sets this to true. -->
+    <publish.skip>false</publish.skip>
+    <maven.install.skip>${publish.skip}</maven.install.skip>
+    <maven.deploy.skip>${publish.skip}</maven.deploy.skip>
+    <!-- A library sets this to its Automatic-Module-Name. -->
+    <module.name/>
     <!-- Fits an embedded broker and the code under test. PostgreSQL runs in a separate process. -->
     <test.heap>768m</test.heap>
     <!-- Parallel test JVMs per module. More can help, because tests mostly wait for leases and server restarts. -->
@@ -589,6 +596,13 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.0</version>
+          <configuration>
+            <archive>
+              <manifestEntries>
+                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -759,6 +773,53 @@
         <enforcer.skip>true</enforcer.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
+    </profile>
+
+    <!-- -Ppublish: adds sources and Javadoc to the libraries, and skips the tests -->
+    <profile>
+      <id>publish</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <configuration>
+              <skipSource>${publish.skip}</skipSource>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <configuration>
+              <skip>${publish.skip}</skip>
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <legacyMode>true</legacyMode>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- -Pci, used by .ci/run: adds the crash tests and the tests that start their own servers -->

@@ -14,6 +14,10 @@
   <name>Tailrace :: benchmarks</name>
   <description>Benchmarks that compare Tailrace with alternative tools and with the limits of PostgreSQL and Kafka.</description>
 
+  <properties>
+    <publish.skip>true</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>

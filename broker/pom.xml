@@ -14,6 +14,10 @@
   <name>Tailrace :: broker</name>
   <description>Kafka client utilities shared by the engine, router, executor and operations.</description>
 
+  <properties>
+    <module.name>io.tailrace.broker</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>

@@ -19,6 +19,7 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <module.name>io.tailrace.engine</module.name>
   </properties>
 
   <dependencies>

@@ -17,6 +17,7 @@
   <properties>
     <!-- This module is built when most others have finished. -->
     <test.forks>3</test.forks>
+    <publish.skip>true</publish.skip>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <module.name>io.tailrace.executor</module.name>
   </properties>
 
   <dependencies>

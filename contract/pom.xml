@@ -15,4 +15,8 @@
   <description>
     Definitions shared by all modules: names, headers, record codec, topics, retry policy and configuration.
   </description>
+
+  <properties>
+    <module.name>io.tailrace.contract</module.name>
+  </properties>
 </project>

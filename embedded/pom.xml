@@ -14,6 +14,10 @@
   <name>Tailrace :: embedded</name>
   <description>Starts a local PostgreSQL server and Kafka broker for `dev`, `demo` and the tests.</description>
 
+  <properties>
+    <module.name>io.tailrace.embedded</module.name>
+  </properties>
+
   <dependencies>
     <!-- PostgreSQL binaries for each supported platform. -->
     <dependency>

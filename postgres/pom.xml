@@ -14,6 +14,10 @@
   <name>Tailrace :: postgres</name>
   <description>PostgreSQL connection setup and JDBC utilities.</description>
 
+  <properties>
+    <module.name>io.tailrace.postgres</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>

@@ -16,6 +16,7 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <publish.skip>true</publish.skip>
   </properties>
 
   <dependencies>

@@ -19,6 +19,7 @@
     <test.forks>3</test.forks>
     <!-- This module has only tests, which use the transitive dependencies of cli. -->
     <analyze.skip>true</analyze.skip>
+    <publish.skip>true</publish.skip>
   </properties>
 
   <dependencies>

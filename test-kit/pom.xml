@@ -16,6 +16,10 @@
     Internal test fixtures: isolated databases and topics, child JVMs, network faults and a controllable clock.
   </description>
 
+  <properties>
+    <publish.skip>true</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>

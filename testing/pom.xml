@@ -17,6 +17,10 @@
     Kafka.
   </description>
 
+  <properties>
+    <module.name>io.tailrace.testing</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>
