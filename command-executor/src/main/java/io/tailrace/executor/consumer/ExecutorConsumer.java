@@ -1,5 +1,6 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
@@ -237,9 +238,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         for (TopicPartition partition : records.partitions()) {
             enqueue(partitions.get(partition), records.records(partition));
         }
-        Map<TopicPartition, Long> positions = new HashMap<>();
-        records.nextOffsets().forEach((partition, next) -> positions.put(partition, next.offset()));
-        partitions.advanceTo(positions);
+        partitions.advanceTo(ConsumerPositions.known(consumer));
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
             assignment.offsetTracker().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
         }

@@ -124,8 +124,8 @@ public final class ExecutorMetrics {
                 .tags(commonTags)
                 .publishPercentileHistogram()
                 .register(registry);
-        this.missing = registry.counter("tailrace.executor.handler.missing", commonTags);
-        this.unreadable = registry.counter("tailrace.executor.unreadable", commonTags);
+        this.missing = Counter.builder("tailrace.executor.handler.missing").tags(commonTags).register(registry);
+        this.unreadable = Counter.builder("tailrace.executor.unreadable").tags(commonTags).register(registry);
         this.restarts = counters("tailrace.executor.client.restarts", commonTags);
     }
 
@@ -176,12 +176,12 @@ public final class ExecutorMetrics {
     }
 
     public void recordScrubbed(int rows) {
-        registry.counter("tailrace.executor.scrubbed.rows", commonTags).increment(rows);
+        Counter.builder("tailrace.executor.scrubbed.rows").tags(commonTags).register(registry).increment(rows);
     }
 
     /** Counts a finished row that keeps its secrets because the database rejected the update. */
     public void recordScrubRejected() {
-        registry.counter("tailrace.executor.scrub.refused.rows", commonTags).increment();
+        Counter.builder("tailrace.executor.scrub.refused.rows").tags(commonTags).register(registry).increment();
     }
 
     public void setQueued(int rows) {
@@ -225,7 +225,7 @@ public final class ExecutorMetrics {
         durations
                 .computeIfAbsent(
                         names.label(name),
-                        key -> registry.timer("tailrace.executor.duration", commonTags.and("name", key)))
+                        key -> Timer.builder("tailrace.executor.duration").tags(commonTags.and("name", key)).register(registry))
                 .record(duration);
     }
 
@@ -233,14 +233,12 @@ public final class ExecutorMetrics {
         processed
                 .computeIfAbsent(
                         new Processed(names.label(name), outcome),
-                        key -> registry.counter(
-                                "tailrace.executor.processed",
-                                commonTags.and("name", key.name(), "outcome", tagValue(outcome))))
+                        key -> Counter.builder("tailrace.executor.processed").tags(commonTags.and("name", key.name(), "outcome", tagValue(outcome))).register(registry))
                 .increment();
     }
 
     public void recordAttempts(String name, int used) {
-        registry.counter("tailrace.executor.attempts", commonTags.and("name", names.label(name)))
+        Counter.builder("tailrace.executor.attempts").tags(commonTags.and("name", names.label(name))).register(registry)
                 .increment(used);
     }
 
@@ -271,7 +269,7 @@ public final class ExecutorMetrics {
 
     private List<Counter> counters(String name, Tags tags) {
         return MetricNames.withAlias(name).stream()
-                .map(each -> registry.counter(each, tags))
+                .map(each -> Counter.builder(each).tags(tags).register(registry))
                 .toList();
     }
 

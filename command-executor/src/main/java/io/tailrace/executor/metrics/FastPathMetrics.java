@@ -1,5 +1,7 @@
 package io.tailrace.executor.metrics;
 
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
@@ -21,13 +23,13 @@ public final class FastPathMetrics {
     }
 
     public void recordDuration(String name, Duration duration) {
-        registry.timer("tailrace.executor.duration", commonTags.and("name", names.label(name)))
+        Timer.builder("tailrace.executor.duration").tags(commonTags.and("name", names.label(name))).register(registry)
                 .record(duration);
     }
 
     public void recordOutcome(Enum<?> outcome) {
         String tagValue = outcome.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        registry.counter("tailrace.executor.fast.path", commonTags.and("outcome", tagValue))
+        Counter.builder("tailrace.executor.fast.path").tags(commonTags.and("outcome", tagValue)).register(registry)
                 .increment();
     }
 }
